@@ -70,23 +70,26 @@ public final class Bowline implements AutoCloseable {
    * The producers, consumers and relays of this connection, held weakly so that closed ones can be
    * garbage-collected.
    */
-  private final Set<AutoCloseable> opened =
+  private final Set<AutoCloseable> openClients =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
   /** Connects now if {@code prepare} is null; otherwise on first use, and then calls it. */
-  private Bowline(Builder how, @Nullable Consumer<Bowline> prepare) {
-    TransportConfig settings = how.config();
+  private Bowline(Builder builder, @Nullable Consumer<Bowline> prepare) {
+    TransportConfig settings = builder.toTransportConfig();
     meters =
-        how.telemetry
+        builder
+            .telemetry
             .meters()
-            .map(registry -> new BrokerMeters(registry, Transports.system(how.address)));
+            .map(registry -> new BrokerMeters(registry, Transports.system(builder.address)));
     BrokerEvents measured = meters.<BrokerEvents>map(all -> all).orElse(BrokerEvents.NONE);
     BrokerState state = new BrokerState(Clock.systemUTC(), measured);
-    state.acceptChange(how.acceptBrokerChange);
+    state.acceptChange(builder.acceptBrokerChange);
     TransportConfig config = settings.events(state);
     Transport transport =
-        prepare == null ? open(config) : new LazyTransport(how.address, () -> prepared(prepare));
-    broker = new Connected(transport, config, opened::add).telemetry(how.telemetry);
+        prepare == null
+            ? openTransport(config)
+            : new LazyTransport(builder.address, () -> openAndPrepareTransport(prepare));
+    broker = new Connected(transport, config, openClients::add).telemetry(builder.telemetry);
   }
 
   /** A view of a lazy connection on a transport that its other users do not have yet. */
@@ -103,7 +106,7 @@ public final class Bowline implements AutoCloseable {
             lazy.retentions());
   }
 
-  private Transport prepared(Consumer<Bowline> prepare) {
+  private Transport openAndPrepareTransport(Consumer<Bowline> prepare) {
     // A transport that was closed after a failed attempt never reports that its trouble has ended.
     BrokerState state = broker.state();
     state.away().forEach(lost -> state.restored(lost.connection()));
@@ -118,7 +121,7 @@ public final class Bowline implements AutoCloseable {
     }
   }
 
-  private Transport open(TransportConfig config) {
+  private Transport openTransport(TransportConfig config) {
     try {
       return Transports.open(config);
     } catch (RuntimeException | Error unreachable) {
@@ -233,7 +236,7 @@ public final class Bowline implements AutoCloseable {
    */
   public AuditReport audit(AuditMode mode, List<Audited> uses) {
     AuditReport report = audit(uses);
-    Auditor.log(mode, report);
+    Auditor.logAndEnforce(mode, report);
     return report;
   }
 
@@ -245,9 +248,9 @@ public final class Bowline implements AutoCloseable {
   @Override
   public void close() {
     List<AutoCloseable> all;
-    synchronized (opened) {
-      all = new ArrayList<>(opened);
-      opened.clear();
+    synchronized (openClients) {
+      all = new ArrayList<>(openClients);
+      openClients.clear();
     }
     // A handler may send, so consumers are closed first. Each drains on its own thread.
     for (AutoCloseable one : all) {
@@ -255,17 +258,17 @@ public final class Bowline implements AutoCloseable {
         consumer.beginClosing();
       }
     }
-    all.stream().filter(ReliableConsumer.class::isInstance).forEach(this::end);
-    endAll(all.stream().filter(one -> !(one instanceof ReliableConsumer)).toList());
+    all.stream().filter(ReliableConsumer.class::isInstance).forEach(this::closeLoggingFailure);
+    closeConcurrently(all.stream().filter(one -> !(one instanceof ReliableConsumer)).toList());
     broker.transport().close();
     meters.ifPresent(BrokerMeters::close);
   }
 
-  private void endAll(List<? extends AutoCloseable> all) {
-    AtOnce.close(all, this::end);
+  private void closeConcurrently(List<? extends AutoCloseable> all) {
+    AtOnce.close(all, this::closeLoggingFailure);
   }
 
-  private void end(AutoCloseable one) {
+  private void closeLoggingFailure(AutoCloseable one) {
     try {
       one.close();
     } catch (Exception | Error failure) {
@@ -284,7 +287,7 @@ public final class Bowline implements AutoCloseable {
     private Duration confirmTimeout = TransportConfig.CONFIRM_TIMEOUT;
     private Telemetry telemetry = Telemetry.NONE;
     private AuditMode auditMode = AuditMode.OFF;
-    private List<Audited> audited = List.of();
+    private List<Audited> auditedTopics = List.of();
     private boolean acceptBrokerChange;
     private @Nullable Supplier<Credentials> credentials;
 
@@ -384,7 +387,7 @@ public final class Bowline implements AutoCloseable {
         throw new IllegalArgumentException("An audit needs the names of the topics to look at");
       }
       this.auditMode = mode;
-      this.audited = List.copyOf(uses);
+      this.auditedTopics = List.copyOf(uses);
       return this;
     }
 
@@ -400,7 +403,7 @@ public final class Bowline implements AutoCloseable {
       Bowline connected = new Bowline(this, null);
       try {
         if (auditMode != AuditMode.OFF) {
-          connected.audit(auditMode, audited);
+          connected.audit(auditMode, auditedTopics);
         }
         return connected;
       } catch (RuntimeException | Error refused) {
@@ -423,7 +426,7 @@ public final class Bowline implements AutoCloseable {
     public Bowline connectLazily(Consumer<Bowline> prepare) {
       SilentLog.warnOnce(LoggerFactory.getILoggerFactory());
       AuditMode mode = auditMode;
-      List<Audited> uses = audited;
+      List<Audited> uses = auditedTopics;
       return new Bowline(
           this,
           prepare.andThen(
@@ -434,7 +437,7 @@ public final class Bowline implements AutoCloseable {
               }));
     }
 
-    private TransportConfig config() {
+    private TransportConfig toTransportConfig() {
       TransportConfig plain = TransportConfig.of(address);
       return (credentials == null ? plain : plain.credentials(credentials))
           .properties(properties)

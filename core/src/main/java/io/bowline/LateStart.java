@@ -16,8 +16,7 @@ import java.util.function.Supplier;
 @Internal
 @Deprecated
 public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
-  public static final Duration TRIED_AT_LEAST_EVERY =
-      io.bowline.engine.LateStart.TRIED_AT_LEAST_EVERY;
+  public static final Duration TRIED_AT_LEAST_EVERY = io.bowline.engine.LateStart.MAX_RETRY_DELAY;
 
   private final io.bowline.engine.LateStart<T> engine;
 
@@ -32,12 +31,12 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
 
   public static <T extends AutoCloseable> LateStart<T> keepingAlive(
       String what, Supplier<? extends T> start) {
-    return new LateStart<T>(io.bowline.engine.LateStart.keepingAlive(what, start));
+    return new LateStart<T>(io.bowline.engine.LateStart.startKeepingJvmAlive(what, start));
   }
 
   public static <T extends AutoCloseable> LateStart<T> now(
       String what, Supplier<? extends T> start) {
-    return new LateStart<T>(io.bowline.engine.LateStart.now(what, start));
+    return new LateStart<T>(io.bowline.engine.LateStart.startNow(what, start));
   }
 
   public Optional<T> started() {

@@ -14,7 +14,7 @@ import picocli.CommandLine.ParseResult;
 /** Makes sure that a command receives the text that was typed. */
 final class Arguments {
   /** The labels of the parameters that are free text. */
-  private static final Set<String> TEXT = Set.of("BODY", "KEY", "ID");
+  private static final Set<String> FREE_TEXT_LABELS = Set.of("BODY", "KEY", "ID");
 
   private final List<String> words = new ArrayList<>();
   private CommandSpec command;
@@ -30,11 +30,11 @@ final class Arguments {
    * Replaces each {@code @FILE} by the words in that file, except where it is a body, a key, an id
    * or the value of an option. The parser would replace those too.
    */
-  static List<String> expanded(CommandLine program, String... typed) {
+  static List<String> expandAtFiles(CommandLine program, String... typed) {
     Arguments arguments = new Arguments(program.getCommandSpec());
     for (String word : typed) {
       boolean file = word.startsWith("@") && !arguments.awaitsText();
-      (file ? inFile(word) : List.of(word)).forEach(arguments::add);
+      (file ? readAtFile(word) : List.of(word)).forEach(arguments::addWord);
     }
     return withHelpOfAction(program, arguments.words);
   }
@@ -51,7 +51,7 @@ final class Arguments {
         : words;
   }
 
-  private static List<String> inFile(String word) {
+  private static List<String> readAtFile(String word) {
     return new CommandLine(CommandSpec.create())
         .setUnmatchedArgumentsAllowed(true).parseArgs(word).expandedArgs().stream()
             .map(read -> read.replaceFirst("^\ufeff", "")) // the byte order mark of the file
@@ -61,10 +61,12 @@ final class Arguments {
   private boolean awaitsText() {
     return awaitsValue
         || command.positionalParameters().stream()
-            .anyMatch(one -> one.index().contains(position) && TEXT.contains(one.paramLabel()));
+            .anyMatch(
+                one ->
+                    one.index().contains(position) && FREE_TEXT_LABELS.contains(one.paramLabel()));
   }
 
-  private void add(String word) {
+  private void addWord(String word) {
     words.add(word);
     CommandLine subcommand = command.subcommands().get(word);
     if (awaitsValue) {

@@ -23,34 +23,34 @@ import picocli.CommandLine.ParameterException;
 
 /** The jars with further transports and JDBC drivers that the user names in the environment. */
 final class ExtraJars {
-  private static final String VARIABLE = "BOWLINE_CLASSPATH";
+  private static final String CLASSPATH_VARIABLE = "BOWLINE_CLASSPATH";
 
   private ExtraJars() {}
 
   /** Runs a command with the jars in its context class loader, which its threads inherit. */
   static int runWith(Terminal terminal, CommandLine program, IntSupplier command) {
-    String named = terminal.environment().getOrDefault(VARIABLE, "");
+    String named = terminal.environment().getOrDefault(CLASSPATH_VARIABLE, "");
     if (named.isBlank()) {
       return command.getAsInt();
     }
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
-    thread.setContextClassLoader(load(named, program));
+    thread.setContextClassLoader(createClassLoader(named, program));
     try {
       return command.getAsInt();
     } catch (LinkageError missing) {
-      throw unusable(program, missing);
+      throw unusableJarError(program, missing);
     } finally {
       thread.setContextClassLoader(before);
     }
   }
 
   /** The loader stays open, since clients still load classes while the process ends. */
-  private static ClassLoader load(String named, CommandLine program) {
+  private static ClassLoader createClassLoader(String classPath, CommandLine program) {
     List<URL> urls = new ArrayList<>();
-    for (String entry : named.split(File.pathSeparator, -1)) {
+    for (String entry : classPath.split(File.pathSeparator, -1)) {
       try {
-        for (Path jar : jars(entry)) {
+        for (Path jar : listJars(entry)) {
           new JarFile(jar.toFile()).close(); // a class loader would skip a damaged one silently
           urls.add(jar.toUri().toURL());
         }
@@ -58,7 +58,7 @@ final class ExtraJars {
         throw new ParameterException(
             program,
             "%s names %s, which cannot be loaded: %s. Name jars or folders of jars, separated by '%s'"
-                .formatted(VARIABLE, entry, unreadable, File.pathSeparator));
+                .formatted(CLASSPATH_VARIABLE, entry, unreadable, File.pathSeparator));
       }
     }
     ClassLoader loader = new URLClassLoader(urls.toArray(URL[]::new), Main.class.getClassLoader());
@@ -66,12 +66,12 @@ final class ExtraJars {
       ServiceLoader.load(TransportProvider.class, loader).forEach(provider -> {});
       ServiceLoader.load(Driver.class, loader).forEach(driver -> {});
     } catch (ServiceConfigurationError | LinkageError broken) {
-      throw unusable(program, broken);
+      throw unusableJarError(program, broken);
     }
     return loader;
   }
 
-  private static List<Path> jars(String entry) throws IOException {
+  private static List<Path> listJars(String entry) throws IOException {
     if (entry.isBlank()) {
       return List.of(); // unlike in Java, a blank entry is not the working directory
     }
@@ -90,10 +90,11 @@ final class ExtraJars {
     }
   }
 
-  private static ParameterException unusable(CommandLine program, Error seen) {
+  private static ParameterException unusableJarError(CommandLine program, Error seen) {
     return new ParameterException(
         program,
-        "A jar of %s cannot be used: %s. Add the jars that it depends on".formatted(VARIABLE, seen),
+        "A jar of %s cannot be used: %s. Add the jars that it depends on"
+            .formatted(CLASSPATH_VARIABLE, seen),
         seen);
   }
 }

@@ -89,7 +89,7 @@ public final class Main implements Runnable {
   static int run(Terminal terminal, String... args) {
     terminal.secrets().addArguments(List.of(args));
     CommandLine program = commandLine(terminal);
-    List<String> words = Arguments.expanded(program, args);
+    List<String> words = Arguments.expandAtFiles(program, args);
     terminal.secrets().addArguments(words);
     int status = program.execute(words.toArray(String[]::new));
     if (terminal.out().checkError()) {
@@ -117,11 +117,11 @@ public final class Main implements Runnable {
             .addSubcommand(new FindCommand(terminal))
             .addSubcommand(new ConsoleCommand(terminal))
             .addSubcommand(new GapsCommand(terminal))
-            .addSubcommand(gap(terminal))
-            .addSubcommand(deadLetters(terminal))
-            .addSubcommand(outbox(terminal))
-            .addSubcommand(retries(terminal))
-            .addSubcommand(tables(terminal))
+            .addSubcommand(gapCommands(terminal))
+            .addSubcommand(deadLetterCommands(terminal))
+            .addSubcommand(outboxCommands(terminal))
+            .addSubcommand(retriesCommands(terminal))
+            .addSubcommand(tablesCommands(terminal))
             .addSubcommand(new SendCommand(terminal))
             .addSubcommand(new TailCommand(terminal))
             .addSubcommand(new AutoComplete.GenerateCompletion())
@@ -136,14 +136,14 @@ public final class Main implements Runnable {
         .setExecutionStrategy(
             parsed -> {
               Arguments.refuseGarbled(parsed);
-              return ExtraJars.runWith(terminal, all, () -> execute(parsed));
+              return ExtraJars.runWith(terminal, all, () -> executeAndCloseStores(parsed));
             })
         .setParameterExceptionHandler(failures)
         .setExecutionExceptionHandler(failures);
   }
 
   /** Runs a command, and closes the stores that it has opened. */
-  private static int execute(CommandLine.ParseResult parsed) {
+  private static int executeAndCloseStores(CommandLine.ParseResult parsed) {
     try {
       return new CommandLine.RunLast().execute(parsed);
     } finally {
@@ -157,14 +157,14 @@ public final class Main implements Runnable {
     }
   }
 
-  private static CommandLine gap(Terminal terminal) {
+  private static CommandLine gapCommands(Terminal terminal) {
     return CommandGroup.of(
         "gap",
         "Resends or dismisses the lost messages that gaps lists.",
         List.of(new GapResendCommand(terminal), new GapDismissCommand(terminal)));
   }
 
-  private static CommandLine deadLetters(Terminal terminal) {
+  private static CommandLine deadLetterCommands(Terminal terminal) {
     return CommandGroup.of(
         "dead-letters",
         "Summarises, lists and shows the dead letters of a group; replays, corrects or discards"
@@ -183,7 +183,7 @@ public final class Main implements Runnable {
         "On RabbitMQ each look counts against the delivery limit of the queue.");
   }
 
-  private static CommandLine retries(Terminal terminal) {
+  private static CommandLine retriesCommands(Terminal terminal) {
     return CommandGroup.of(
         "retries",
         "Shows what waits in a retry store; retries keys, and skips or edits their messages.",
@@ -198,7 +198,7 @@ public final class Main implements Runnable {
         "Changes affect one group; a running member takes them up within about a second.");
   }
 
-  private static CommandLine tables(Terminal terminal) {
+  private static CommandLine tablesCommands(Terminal terminal) {
     return CommandGroup.of(
         "tables",
         "Shows the sizes of the tables, and removes rows that no store purges any more.",
@@ -208,7 +208,7 @@ public final class Main implements Runnable {
             new RemoveSentCommand(terminal)));
   }
 
-  private static CommandLine outbox(Terminal terminal) {
+  private static CommandLine outboxCommands(Terminal terminal) {
     return CommandGroup.of(
         "outbox",
         "Lists what waits in an outbox, parks and retries keys, and changes refused or scheduled"
@@ -227,6 +227,6 @@ public final class Main implements Runnable {
 
   @Override
   public void run() {
-    throw new WrongUsage("Name a command: " + CommandGroup.names(spec));
+    throw new WrongUsage("Name a command: " + CommandGroup.describeSubcommands(spec));
   }
 }

@@ -46,13 +46,13 @@ final class Browser {
   /** Starts the browser, which ends when the folder is closed. */
   Browser(ServerFolder folder) {
     int port = FreePorts.take(1).get(0);
-    Map<String, String> environment = new HashMap<>(ServerFolder.ENVIRONMENT);
+    Map<String, String> environment = new HashMap<>(ServerFolder.MINIMAL_ENVIRONMENT);
     environment.put("HOME", folder.path().toString());
     environment.put("TMPDIR", folder.path().toString());
     ServerProcess driver =
-        folder.process("driver", List.of(onPath("chromedriver"), "--port=" + port), environment);
+        folder.newProcess("driver", List.of(onPath("chromedriver"), "--port=" + port), environment);
     driver.start();
-    driver.awaitReady(() -> driver.logged("started successfully"), Patience.limit());
+    driver.awaitReady(() -> driver.hasLogged("started successfully"), Patience.limit());
 
     List<String> flags = new ArrayList<>(FLAGS);
     flags.add("--user-data-dir=" + folder.path().resolve("profile"));

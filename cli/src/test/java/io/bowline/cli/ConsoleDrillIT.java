@@ -78,10 +78,12 @@ final class ConsoleDrillIT {
             "--dead-letters=" + incident.dead,
             "--allow-changes");
     ServerProcess console =
-        folder.process(
-            "console", JavaCommand.of(Main.class, words).toList(), ServerFolder.ENVIRONMENT);
+        folder.newProcess(
+            "console",
+            JavaCommand.of(Main.class, words).toList(),
+            ServerFolder.MINIMAL_ENVIRONMENT);
     console.start();
-    console.awaitReady(() -> console.logged("?token="), Patience.limit());
+    console.awaitReady(() -> console.hasLogged("?token="), Patience.limit());
     Path log = folder.path().resolve("console.log");
     Matcher link = LINK.matcher(assertDoesNotThrow(() -> Files.readString(log)));
     assertTrue(link.find());

@@ -113,11 +113,11 @@ final class ConsoleProxyIT {
             .replace("/etc/nginx/operators", folder.write("operators", users).toString());
     Path settings = folder.write("nginx.conf", NGINX.formatted(nginxPort, location));
     ServerProcess nginx =
-        folder.process(
+        folder.newProcess(
             "nginx",
             List.of(
                 PROGRAM, "-e", "stderr", "-p", folder.path().toString(), "-c", settings.toString()),
-            ServerFolder.ENVIRONMENT);
+            ServerFolder.MINIMAL_ENVIRONMENT);
     nginx.start();
     // nginx writes this file after it has opened its port.
     nginx.awaitReady(() -> Files.exists(folder.path().resolve("nginx.pid")), Patience.limit());

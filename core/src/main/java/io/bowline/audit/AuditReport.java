@@ -40,10 +40,11 @@ public record AuditReport(String broker, List<TopicAudit> topics) {
   public String toString() {
     return topics.stream()
         .map(TopicAudit::toString)
-        .collect(Collectors.joining("\n", "Audit of " + broker + "\n", "\n" + counts()));
+        .collect(
+            Collectors.joining("\n", "Audit of " + broker + "\n", "\n" + describeStatusCounts()));
   }
 
-  private String counts() {
+  private String describeStatusCounts() {
     return "%d passed, %d failed, %d could not be verified"
         .formatted(
             findings(Status.PASS).size(),

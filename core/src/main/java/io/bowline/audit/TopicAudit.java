@@ -23,14 +23,14 @@ public record TopicAudit(
   /** Unlimited retention. */
   public static final Duration FOR_EVER = ChronoUnit.FOREVER.getDuration();
 
-  private static final Comparator<Finding> BY_WEIGHT =
+  private static final Comparator<Finding> WORST_FIRST =
       Comparator.comparing((Finding finding) -> finding.status() == Status.PASS)
           .thenComparing(finding -> finding.check().severity())
           .thenComparing(finding -> finding.status() == Status.UNVERIFIABLE);
 
   /** Sorts the findings. */
   public TopicAudit {
-    findings = findings.stream().sorted(BY_WEIGHT).toList();
+    findings = findings.stream().sorted(WORST_FIRST).toList();
   }
 
   /** A topic with unknown retention. */

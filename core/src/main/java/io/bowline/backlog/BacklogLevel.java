@@ -16,7 +16,7 @@ public final class BacklogLevel {
 
   private final BacklogPolicy policy;
   private boolean high;
-  private int unknown;
+  private int consecutiveUnknownCount;
 
   /**
    * How a measurement has changed the level of the backlog.
@@ -41,10 +41,10 @@ public final class BacklogLevel {
   /** Adds a measurement. */
   public Change next(BacklogView view) {
     if (!view.isKnown()) {
-      unknown = Math.min(unknown + 1, MOST_UNKNOWN);
+      consecutiveUnknownCount = Math.min(consecutiveUnknownCount + 1, MOST_UNKNOWN);
       return Change.NONE;
     }
-    unknown = 0;
+    consecutiveUnknownCount = 0;
     boolean turns = high ? policy.isLow(view) : policy.isHigh(view);
     if (!turns) {
       return Change.NONE;
@@ -60,6 +60,6 @@ public final class BacklogLevel {
 
   /** Whether the backlog is high, and that level is not outdated. */
   public boolean isSurelyHigh() {
-    return high && unknown < MOST_UNKNOWN;
+    return high && consecutiveUnknownCount < MOST_UNKNOWN;
   }
 }

@@ -79,15 +79,15 @@ public final class BacklogRates {
     double served = perSecond(last.acknowledged - first.acknowledged, first, last);
     WorkSum work = last.work.minus(first.work);
     return new Rates(
-        growth(),
+        growthPerSecond(),
         served,
-        share(work.atWork(), work.looks()),
-        share(work.lines(), work.looks()),
-        share(work.held(), work.looks()),
-        share(work.ofOneKey(), work.held()));
+        ratioOrNaN(work.atWork(), work.looks()),
+        ratioOrNaN(work.lines(), work.looks()),
+        ratioOrNaN(work.held(), work.looks()),
+        ratioOrNaN(work.ofOneKey(), work.held()));
   }
 
-  private double growth() {
+  private double growthPerSecond() {
     List<Sample> known = new ArrayList<>(samples);
     known.removeIf(sample -> sample.messages.isEmpty());
     if (known.size() < 2) {
@@ -104,7 +104,7 @@ public final class BacklogRates {
     return nanos > 0 ? messages * 1e9 / nanos : Double.NaN;
   }
 
-  private static double share(long part, long whole) {
+  private static double ratioOrNaN(long part, long whole) {
     return whole > 0 ? (double) part / whole : Double.NaN;
   }
 }

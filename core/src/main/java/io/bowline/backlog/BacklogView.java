@@ -90,23 +90,24 @@ public record BacklogView(
               lanes.put(
                   lane, new Lane(messages, reported.quality(), ours.age(now), ours.messages()));
             });
-    held.forEach((lane, ours) -> lanes.computeIfAbsent(lane, fresh -> ofHeld(ours, now)));
+    held.forEach(
+        (lane, ours) -> lanes.computeIfAbsent(lane, fresh -> laneFromHeldMessages(ours, now)));
     return new BacklogView(
         OptionalLong.of(leavesOut ? reported.messages() + all : reported.messages()),
         lanes,
         reported.quality(),
-        reported.age().or(() -> oldest(held, now)),
+        reported.age().or(() -> oldestHeldAge(held, now)),
         all,
         Optional.of(now),
         "",
         reported.heldBack());
   }
 
-  private static Lane ofHeld(HeldLane ours, Instant now) {
+  private static Lane laneFromHeldMessages(HeldLane ours, Instant now) {
     return new Lane(ours.messages(), Quality.AT_LEAST, ours.age(now), ours.messages());
   }
 
-  private static Optional<Duration> oldest(Map<Integer, HeldLane> held, Instant now) {
+  private static Optional<Duration> oldestHeldAge(Map<Integer, HeldLane> held, Instant now) {
     return held.values().stream()
         .flatMap(lane -> lane.age(now).stream())
         .max(Comparator.naturalOrder());

@@ -57,7 +57,7 @@ public final class ConsumerBuilder {
   public static final int DEFAULT_MAX_MESSAGES = 32_000;
 
   /** The default {@link #maxInMemory(int, long)} in bytes if the heap is large enough: 64 MiB. */
-  public static final long DEFAULT_MAX_BYTES = ConsumerSettings.USUAL_MAX_BYTES;
+  public static final long DEFAULT_MAX_BYTES = ConsumerSettings.DEFAULT_MAX_BYTES;
 
   /** The default {@link #leaveWithin}: 10 s. */
   public static final Duration DEFAULT_LEAVE_WITHIN = Duration.ofSeconds(10);
@@ -65,7 +65,7 @@ public final class ConsumerBuilder {
   /** The default {@link #stuckAfter}: 5 min. */
   public static final Duration DEFAULT_STUCK_AFTER = Duration.ofMinutes(5);
 
-  /** The default {@link #lagEvery}: 30 s. */
+  /** The default {@link #lagCheckInterval}: 30 s. */
   public static final Duration DEFAULT_LAG_EVERY = Duration.ofSeconds(30);
 
   /** The default of {@link #parkKey(int)}: 10,000 keys. */
@@ -91,10 +91,10 @@ public final class ConsumerBuilder {
   private final String group;
   private final List<HandlerInterceptor> interceptors = new ArrayList<>();
   private boolean orderPerLane;
-  private boolean needsOwnLanes;
+  private boolean needsExclusiveLanes;
   private TagFilter tags = TagFilter.ALL;
-  private MessageFilter wanted = new MessageFilter(null);
-  private @Nullable GroupStart from;
+  private MessageFilter messageFilter = new MessageFilter(null);
+  private @Nullable GroupStart groupStart;
   private int concurrency = DEFAULT_CONCURRENCY;
   private @Nullable Boolean virtualThreads;
   private int maxMessages = DEFAULT_MAX_MESSAGES;
@@ -103,30 +103,30 @@ public final class ConsumerBuilder {
   private Duration commitInterval = SubscriptionSpec.DEFAULT_COMMIT_INTERVAL;
   private Duration leaveWithin = DEFAULT_LEAVE_WITHIN;
   private Retry retry = Retry.attempts(Retry.DEFAULT_ATTEMPTS);
-  private FailureClasses failures = FailureClasses.DEFAULT;
-  private @Nullable String deadLetters;
+  private FailureClasses failureClasses = FailureClasses.DEFAULT;
+  private @Nullable String deadLetterTopic;
   private int maxParkedKeys;
   private @Nullable RetryStore retryStore;
-  private @Nullable Duration storeAfter;
+  private @Nullable Duration storeRetriesAfter;
   private int maxStoredKeys = DEFAULT_MAX_STORED_KEYS;
   private int maxStoredMessages = DEFAULT_MAX_STORED_MESSAGES;
   private boolean maxStoredSet;
-  private @Nullable AttemptStore attempts;
-  private @Nullable DedupeStore dedupe;
+  private @Nullable AttemptStore attemptStore;
+  private @Nullable DedupeStore dedupeStore;
   private MessageIdentity identity = MessageIdentity.OWN_ID;
   private Duration redeliveredFor = DEFAULT_REDELIVERED_FOR;
   private Duration replayedFor = DEFAULT_REPLAYED_FOR;
   private @Nullable GapListener gapListener;
   private @Nullable GapStore gapStore;
   private @Nullable SentLog sentLog;
-  private double perSecond = Double.POSITIVE_INFINITY;
+  private double maxCallsPerSecond = Double.POSITIVE_INFINITY;
   private @Nullable CircuitBreaker breaker;
   private @Nullable Duration giveUpAfter;
-  private @Nullable SharedConcurrency shared;
+  private @Nullable SharedConcurrency sharedConcurrency;
   private Bulkheads.@Nullable Rule bulkheads;
   private Duration stuckAfter = DEFAULT_STUCK_AFTER;
-  private Duration lagEvery = DEFAULT_LAG_EVERY;
-  private ConsumerSettings.@Nullable Alarm alarm;
+  private Duration lagCheckInterval = DEFAULT_LAG_EVERY;
+  private ConsumerSettings.@Nullable Alarm backlogAlarm;
   private ConsumerSettings.@Nullable Shedding shedding;
 
   /**
@@ -136,8 +136,8 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder(Connected broker, String topic, String group) {
     this.broker = broker;
-    this.topic = Names.required("topic", topic);
-    this.group = Names.required("group", group);
+    this.topic = Names.requireNonBlank("topic", topic);
+    this.group = Names.requireNonBlank("group", group);
   }
 
   /**
@@ -173,7 +173,7 @@ public final class ConsumerBuilder {
    * version. The default is no filter.
    */
   public ConsumerBuilder filter(Predicate<Received> predicate) {
-    this.wanted = wanted.and(Objects.requireNonNull(predicate, "predicate"));
+    this.messageFilter = messageFilter.and(Objects.requireNonNull(predicate, "predicate"));
     return this;
   }
 
@@ -188,7 +188,7 @@ public final class ConsumerBuilder {
    * with the oldest message. On RocketMQ this setting needs {@code namesrv} in the address.
    */
   public ConsumerBuilder fromNewest() {
-    this.from = new GroupStart(Optional.empty());
+    this.groupStart = new GroupStart(Optional.empty());
     return this;
   }
 
@@ -199,7 +199,7 @@ public final class ConsumerBuilder {
    * on RabbitMQ, which keeps no earlier messages. The default is the oldest message.
    */
   public ConsumerBuilder from(Instant time) {
-    this.from = new GroupStart(Optional.of(time));
+    this.groupStart = new GroupStart(Optional.of(time));
     return this;
   }
 
@@ -209,7 +209,7 @@ public final class ConsumerBuilder {
    * that other lanes leave idle.
    */
   public ConsumerBuilder concurrency(int handlers) {
-    this.concurrency = Bounds.positive("concurrency", handlers);
+    this.concurrency = Bounds.requirePositive("concurrency", handlers);
     return this;
   }
 
@@ -223,7 +223,7 @@ public final class ConsumerBuilder {
    * <p>The start fails with a {@link #retryStore}, and where members share a lane, as on RocketMQ.
    */
   public ConsumerBuilder orderPerLane() {
-    this.needsOwnLanes = true;
+    this.needsExclusiveLanes = true;
     return orderAsReceived();
   }
 
@@ -247,7 +247,7 @@ public final class ConsumerBuilder {
   @Internal
   @SuppressWarnings("exports")
   public ConsumerBuilder concurrencySharedBy(SharedConcurrency consumers) {
-    this.shared = consumers;
+    this.sharedConcurrency = consumers;
     return this;
   }
 
@@ -259,7 +259,7 @@ public final class ConsumerBuilder {
    */
   @Internal
   public ConsumerBuilder rejectOn(Predicate<Throwable> failure) {
-    this.failures = failures.rejecting(failure);
+    this.failureClasses = failureClasses.withRejectionPredicate(failure);
     return this;
   }
 
@@ -273,7 +273,7 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder virtualThreads(boolean on) {
     if (on) {
-      VirtualThreads.require();
+      VirtualThreads.requireAvailable();
     }
     this.virtualThreads = on;
     return this;
@@ -289,8 +289,8 @@ public final class ConsumerBuilder {
    * lane.
    */
   public ConsumerBuilder maxInMemory(int messages, long bytes) {
-    int most = Bounds.positive("bound of messages", messages);
-    this.maxBytes = OptionalLong.of(Bounds.positive("bound of bytes", bytes));
+    int most = Bounds.requirePositive("bound of messages", messages);
+    this.maxBytes = OptionalLong.of(Bounds.requirePositive("bound of bytes", bytes));
     this.maxMessages = most;
     return this;
   }
@@ -302,7 +302,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if it is less than 1
    */
   public ConsumerBuilder maxInMemory(int messages) {
-    this.maxMessages = Bounds.positive("bound of messages", messages);
+    this.maxMessages = Bounds.requirePositive("bound of messages", messages);
     return this;
   }
 
@@ -313,7 +313,7 @@ public final class ConsumerBuilder {
    * effect on other brokers.
    */
   public ConsumerBuilder maxSpan(int messages) {
-    this.maxSpan = Bounds.positive("bound of messages of a lane", messages);
+    this.maxSpan = Bounds.requirePositive("bound of messages of a lane", messages);
     return this;
   }
 
@@ -326,7 +326,7 @@ public final class ConsumerBuilder {
    * @param interval zero commits as soon as the previous commit is answered
    */
   public ConsumerBuilder commitInterval(Duration interval) {
-    this.commitInterval = Bounds.notNegative("commitInterval", interval);
+    this.commitInterval = Bounds.requireNotNegative("commitInterval", interval);
     return this;
   }
 
@@ -351,7 +351,7 @@ public final class ConsumerBuilder {
   @SafeVarargs
   @SuppressWarnings("varargs") // the array is read, and nothing is written to it
   public final ConsumerBuilder fatal(Class<? extends Throwable>... types) {
-    this.failures = failures.with(true, List.of(types));
+    this.failureClasses = failureClasses.withClasses(true, List.of(types));
     return this;
   }
 
@@ -365,7 +365,7 @@ public final class ConsumerBuilder {
   @SafeVarargs
   @SuppressWarnings("varargs") // the array is read, and nothing is written to it
   public final ConsumerBuilder retryable(Class<? extends Throwable>... types) {
-    this.failures = failures.with(false, List.of(types));
+    this.failureClasses = failureClasses.withClasses(false, List.of(types));
     return this;
   }
 
@@ -379,7 +379,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if the topic is blank or the consumed one
    */
   public ConsumerBuilder deadLetters(String topic) {
-    this.deadLetters = Bounds.otherTopic("dead-letter topic", this.topic, topic);
+    this.deadLetterTopic = Bounds.requireOtherTopic("dead-letter topic", this.topic, topic);
     return this;
   }
 
@@ -395,9 +395,9 @@ public final class ConsumerBuilder {
    * After a message was dead-lettered, later messages of its key follow it to the dead letters, in
    * order and without a call of the handler, until {@link ReliableConsumer#unpark}. Each copy is
    * confirmed before its original is acknowledged. The default is off, and 10,000 keys with {@link
-   * #parkKey()}. It needs {@link #deadLetters}. Parked keys are kept in the memory of this member:
-   * a restart, or another member that takes over the lane, does not know them. At the limit, a
-   * message that would park one more key is kept and retried instead.
+   * #parkKey()}. It needs {@link #deadLetterTopic}. Parked keys are kept in the memory of this
+   * member: a restart, or another member that takes over the lane, does not know them. At the
+   * limit, a message that would park one more key is kept and retried instead.
    *
    * <p>With a {@link #retryStore} nothing is dead-lettered: the failed message and the later ones
    * stay in the store, through restarts and rebalances, until {@link
@@ -407,7 +407,7 @@ public final class ConsumerBuilder {
    * @param most how many keys can be parked at the same time, 10,000 by default
    */
   public ConsumerBuilder parkKey(int most) {
-    this.maxParkedKeys = Bounds.positive("bound of parked keys", most);
+    this.maxParkedKeys = Bounds.requirePositive("bound of parked keys", most);
     return this;
   }
 
@@ -426,7 +426,8 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if that is negative
    */
   public ConsumerBuilder retryStore(RetryStore store, Duration after) {
-    this.storeAfter = Bounds.notNegative("The time after which retries are stored", after);
+    this.storeRetriesAfter =
+        Bounds.requireNotNegative("The time after which retries are stored", after);
     this.retryStore = Objects.requireNonNull(store, "store");
     return this;
   }
@@ -441,7 +442,7 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder drainRetryStore(RetryStore store) {
     this.retryStore = Objects.requireNonNull(store, "store");
-    this.storeAfter = null;
+    this.storeRetriesAfter = null;
     return this;
   }
 
@@ -451,8 +452,8 @@ public final class ConsumerBuilder {
    * it. Further messages wait in memory, and health is DEGRADED.
    */
   public ConsumerBuilder maxStored(int keys, int messages) {
-    int most = Bounds.positive("bound of stored keys", keys);
-    this.maxStoredMessages = Bounds.positive("bound of stored messages", messages);
+    int most = Bounds.requirePositive("bound of stored keys", keys);
+    this.maxStoredMessages = Bounds.requirePositive("bound of stored messages", messages);
     this.maxStoredKeys = most;
     this.maxStoredSet = true;
     return this;
@@ -461,10 +462,10 @@ public final class ConsumerBuilder {
   /**
    * Counts each attempt in this store before the handler is called, so that the limit of {@link
    * #retry} holds across crashes. The default is a count in memory. While the store fails, no
-   * handler is called. Needs {@link #deadLetters}.
+   * handler is called. Needs {@link #deadLetterTopic}.
    */
   public ConsumerBuilder attempts(AttemptStore store) {
-    this.attempts = Objects.requireNonNull(store);
+    this.attemptStore = Objects.requireNonNull(store);
     return this;
   }
 
@@ -477,7 +478,7 @@ public final class ConsumerBuilder {
    * used with a handler of batches.
    */
   public ConsumerBuilder dedupe(DedupeStore store) {
-    this.dedupe = Objects.requireNonNull(store);
+    this.dedupeStore = Objects.requireNonNull(store);
     return this;
   }
 
@@ -491,21 +492,21 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if the name is blank
    */
   public ConsumerBuilder idHeader(String name) {
-    this.identity = new MessageIdentity(Names.required("idHeader", name));
+    this.identity = new MessageIdentity(Names.requireNonBlank("idHeader", name));
     return this;
   }
 
   /**
    * Declares how long after its processing a message may be delivered again, for example because
    * its acknowledgement was lost. Set it to the retention time of the topic. The consumer refuses
-   * to start with an inbox or a {@link #dedupe} store that {@linkplain Remembers remembers}
+   * to start with an inbox or a {@link #dedupeStore} store that {@linkplain Remembers remembers}
    * messages for a shorter time, since a late duplicate would take effect twice. If an audit found
    * a longer retention, that counts instead. The default is 7 days.
    *
    * @throws IllegalArgumentException unless it is above 0
    */
   public ConsumerBuilder redeliveredFor(Duration longest) {
-    this.redeliveredFor = Bounds.positive("redeliveredFor", longest);
+    this.redeliveredFor = Bounds.requirePositive("redeliveredFor", longest);
     return this;
   }
 
@@ -518,7 +519,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if it is negative
    */
   public ConsumerBuilder replayedFor(Duration longest) {
-    this.replayedFor = Bounds.notNegative("replayedFor", longest);
+    this.replayedFor = Bounds.requireNotNegative("replayedFor", longest);
     return this;
   }
 
@@ -574,7 +575,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException unless it is above 0
    */
   public ConsumerBuilder stuckAfter(Duration longest) {
-    this.stuckAfter = Bounds.positive("stuckAfter", longest);
+    this.stuckAfter = Bounds.requirePositive("stuckAfter", longest);
     return this;
   }
 
@@ -587,7 +588,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException unless it is above 0 and at most a million
    */
   public ConsumerBuilder rateLimit(double perSecond) {
-    this.perSecond = Bounds.rate(perSecond);
+    this.maxCallsPerSecond = Bounds.requireValidRate(perSecond);
     return this;
   }
 
@@ -616,7 +617,7 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule, Duration giveUpAfter) {
     Duration limit =
-        Bounds.positive("The time after which a circuit breaker gives up", giveUpAfter);
+        Bounds.requirePositive("The time after which a circuit breaker gives up", giveUpAfter);
     circuitBreaker(rule);
     this.giveUpAfter = limit;
     return this;
@@ -628,7 +629,7 @@ public final class ConsumerBuilder {
    * bowline.consumer.lag}.
    */
   public ConsumerBuilder lagEvery(Duration period) {
-    this.lagEvery = Bounds.positive("lagEvery", period);
+    this.lagCheckInterval = Bounds.requirePositive("lagEvery", period);
     return this;
   }
 
@@ -638,7 +639,7 @@ public final class ConsumerBuilder {
    * itself.
    */
   public ConsumerBuilder onBacklog(BacklogPolicy policy, BacklogListener listener) {
-    this.alarm = new ConsumerSettings.Alarm(policy, listener);
+    this.backlogAlarm = new ConsumerSettings.Alarm(policy, listener);
     return this;
   }
 
@@ -656,7 +657,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if that is blank or the consumed topic
    */
   public ConsumerBuilder shed(BacklogPolicy policy, Predicate<Received> choice, String to) {
-    String parking = Bounds.otherTopic("parking topic", topic, to);
+    String parking = Bounds.requireOtherTopic("parking topic", topic, to);
     this.shedding = new ConsumerSettings.Shedding(policy, choice, parking);
     return this;
   }
@@ -683,7 +684,10 @@ public final class ConsumerBuilder {
    */
   public ReliableConsumer start(Handler handler) {
     Objects.requireNonNull(handler);
-    return join(handler, chain -> HandlerCall.blocking(chain.around(wanted.before(handler))));
+    return startConsumer(
+        handler,
+        chain ->
+            HandlerCall.ofBlockingHandler(chain.wrapHandler(messageFilter.wrapHandler(handler))));
   }
 
   /**
@@ -695,8 +699,11 @@ public final class ConsumerBuilder {
    */
   public ReliableConsumer startAsync(AsyncHandler handler) {
     Objects.requireNonNull(handler);
-    return join(
-        handler, chain -> HandlerCall.stages(chain.aroundAsync(wanted.beforeAsync(handler))));
+    return startConsumer(
+        handler,
+        chain ->
+            HandlerCall.ofAsyncHandler(
+                chain.wrapAsyncHandler(messageFilter.wrapAsyncHandler(handler))));
   }
 
   /**
@@ -708,11 +715,13 @@ public final class ConsumerBuilder {
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
   public ReliableConsumer startBatches(int most, BatchHandler handler) {
-    int size = Bounds.positive("size of batches", most);
+    int size = Bounds.requirePositive("size of batches", most);
     Objects.requireNonNull(handler);
-    return join(
+    return startConsumer(
         handler,
-        chain -> HandlerCall.batches(size, chain.aroundBatches(wanted.beforeBatches(handler))));
+        chain ->
+            HandlerCall.ofBatchHandler(
+                size, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler))));
   }
 
   /**
@@ -726,16 +735,17 @@ public final class ConsumerBuilder {
    * continue. So the work of a call must be atomic or repeatable.
    *
    * @throws IllegalArgumentException unless {@code most} is at least 1
-   * @throws IllegalStateException as {@link #start} does, and with a {@link #dedupe} store
+   * @throws IllegalStateException as {@link #start} does, and with a {@link #dedupeStore} store
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
   public ReliableConsumer startBatchesAcrossKeys(int most, BatchHandler handler) {
-    int size = Bounds.positive("size of batches", most);
+    int size = Bounds.requirePositive("size of batches", most);
     Objects.requireNonNull(handler);
-    return join(
+    return startConsumer(
         handler,
         chain ->
-            HandlerCall.batches(size, chain.aroundBatches(wanted.beforeBatches(handler)))
+            HandlerCall.ofBatchHandler(
+                    size, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler)))
                 .acrossKeys());
   }
 
@@ -750,11 +760,11 @@ public final class ConsumerBuilder {
   @Internal
   public ReliableConsumer startSharingTransactions(
       int most, BatchHandler inbox, Function<String, IllegalStateException> refusal) {
-    if (!Double.isInfinite(perSecond)) {
+    if (!Double.isInfinite(maxCallsPerSecond)) {
       throw refusal.apply(
           "its rate limit would count transactions instead of messages. Remove the rate limit");
     }
-    if (dedupe != null) {
+    if (dedupeStore != null) {
       throw refusal.apply("its dedupe store claims messages one by one. Remove the store");
     }
     for (HandlerInterceptor interceptor : interceptors) {
@@ -764,7 +774,8 @@ public final class ConsumerBuilder {
                 .formatted(interceptor.getClass().getName()));
       }
     }
-    return join(inbox, chain -> SharedTransactionCall.of(most, chain, wanted.wanted(), inbox));
+    return startConsumer(
+        inbox, chain -> SharedTransactionCall.of(most, chain, messageFilter.predicate(), inbox));
   }
 
   /**
@@ -788,12 +799,13 @@ public final class ConsumerBuilder {
     return start(handler);
   }
 
-  private ReliableConsumer join(Object handler, Function<InterceptorChain, HandlerCall> call) {
-    ConsumerSettings settings = settings();
+  private ReliableConsumer startConsumer(
+      Object handler, Function<InterceptorChain, HandlerCall> call) {
+    ConsumerSettings settings = buildSettings();
     HandlerChecks checks = new HandlerChecks(broker, settings, handler);
     ReceiveEngine consumer;
     try {
-      consumer = new ConsumerAssembly(broker, settings).engine(call, checks);
+      consumer = new ConsumerAssembly(broker, settings).createEngine(call, checks);
       consumer.start(checks::close);
     } catch (RuntimeException | Error failure) {
       checks.close();
@@ -804,7 +816,7 @@ public final class ConsumerBuilder {
     return consumer;
   }
 
-  private @Nullable StoreSettings storeSettings() {
+  private @Nullable StoreSettings buildRetryStoreSettings() {
     if (retryStore == null && maxStoredSet) {
       throw new IllegalStateException(
           "Consumer %s of %s is not started: maxStored limits a retry store, but it has none"
@@ -819,42 +831,42 @@ public final class ConsumerBuilder {
     return retryStore == null
         ? null
         : new StoreSettings(
-            retryStore, storeAfter, maxStoredKeys, maxStoredMessages, maxParkedKeys, tooOld);
+            retryStore, storeRetriesAfter, maxStoredKeys, maxStoredMessages, maxParkedKeys, tooOld);
   }
 
-  private ConsumerSettings settings() {
+  private ConsumerSettings buildSettings() {
     boolean needsAll = gapListener != null || gapStore != null || sentLog != null;
     TagFilter filter = needsAll ? tags.inConsumer() : tags;
     return new ConsumerSettings(
         new SubscriptionSpec(topic, group, maxMessages, maxSpan, commitInterval, filter),
-        wanted.wanted() != null,
-        from,
+        messageFilter.predicate() != null,
+        groupStart,
         concurrency,
-        shared,
+        sharedConcurrency,
         bulkheads,
         virtualThreads,
         maxBytes,
         leaveWithin,
         retry,
-        failures,
-        deadLetters,
+        failureClasses,
+        deadLetterTopic,
         maxParkedKeys,
-        attempts,
-        storeSettings(),
-        dedupe,
+        attemptStore,
+        buildRetryStoreSettings(),
+        dedupeStore,
         identity,
         new RedeliveryWindow(redeliveredFor, replayedFor),
         new GapSettings(topic, group, gapListener, gapStore),
         sentLog,
-        perSecond,
+        maxCallsPerSecond,
         breaker,
         giveUpAfter,
         stuckAfter,
-        lagEvery,
-        alarm,
+        lagCheckInterval,
+        backlogAlarm,
         shedding,
         List.copyOf(interceptors),
         orderPerLane,
-        needsOwnLanes);
+        needsExclusiveLanes);
   }
 }

@@ -24,15 +24,15 @@ public final class HandleContext extends ReceiverContext<Map<String, String>> {
     /** A copy goes to the dead-letter topic. */
     DEAD_LETTER("dead-letter");
 
-    private final String word;
+    private final String observationValue;
 
-    Step(String word) {
-      this.word = word;
+    Step(String observationValue) {
+      this.observationValue = observationValue;
     }
 
     /** The name of this step in observations. */
     public String word() {
-      return word;
+      return observationValue;
     }
   }
 
@@ -46,7 +46,7 @@ public final class HandleContext extends ReceiverContext<Map<String, String>> {
 
   /** Creates the context for one attempt at this message. */
   public HandleContext(Receiver receiver, Received message, Step step) {
-    super(HandleContext::get, Kind.CONSUMER);
+    super(HandleContext::readHeader, Kind.CONSUMER);
     this.receiver = receiver;
     this.message = message;
     this.step = step;
@@ -54,7 +54,7 @@ public final class HandleContext extends ReceiverContext<Map<String, String>> {
     setRemoteServiceName(receiver.system);
   }
 
-  private static @Nullable String get(@Nullable Map<String, String> headers, String name) {
+  private static @Nullable String readHeader(@Nullable Map<String, String> headers, String name) {
     return headers == null ? null : headers.get(name);
   }
 

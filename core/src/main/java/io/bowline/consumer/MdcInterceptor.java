@@ -11,19 +11,19 @@ import org.slf4j.MDC;
 
 /** The interceptor of {@link HandlerInterceptor#mdc}. */
 record MdcInterceptor(List<String> headers) implements HandlerInterceptor {
-  private static final int LONGEST_VALUE = 200;
+  private static final int MAX_VALUE_CHARS = 200;
 
   @Override
   public void intercept(Invocation call) throws Exception {
     Received message = call.messages().get(0);
     Map<String, String> before = MDC.getCopyOfContextMap();
     try {
-      headers.forEach(name -> put(name, shared(call.messages(), name)));
-      put("topic", message.topic());
-      put("group", call.group());
-      put("lane", Integer.toString(message.origin().lane()));
-      put("messageId", message.id());
-      put("attempt", Integer.toString(message.attempt()));
+      headers.forEach(name -> putInMdc(name, commonHeaderValue(call.messages(), name)));
+      putInMdc("topic", message.topic());
+      putInMdc("group", call.group());
+      putInMdc("lane", Integer.toString(message.origin().lane()));
+      putInMdc("messageId", message.id());
+      putInMdc("attempt", Integer.toString(message.attempt()));
       call.proceed();
     } finally {
       if (before == null) {
@@ -34,16 +34,16 @@ record MdcInterceptor(List<String> headers) implements HandlerInterceptor {
     }
   }
 
-  private static @Nullable String shared(List<Received> messages, String header) {
+  private static @Nullable String commonHeaderValue(List<Received> messages, String header) {
     String first = messages.get(0).headers().get(header);
     return messages.stream().allMatch(one -> Objects.equals(first, one.headers().get(header)))
         ? first
         : null;
   }
 
-  private static void put(String name, @Nullable String value) {
+  private static void putInMdc(String name, @Nullable String value) {
     if (value != null) {
-      MDC.put(name, UserText.shown(value, LONGEST_VALUE));
+      MDC.put(name, UserText.truncateAndEscape(value, MAX_VALUE_CHARS));
     }
   }
 }

@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps unwanted messages from a handler.
  *
- * @param wanted accepts the messages for the handler; null if all are accepted
+ * @param predicate accepts the messages for the handler; null if all are accepted
  */
-record MessageFilter(@Nullable Predicate<Received> wanted) {
+record MessageFilter(@Nullable Predicate<Received> predicate) {
   MessageFilter and(Predicate<Received> further) {
-    return new MessageFilter(wanted == null ? further : wanted.and(further));
+    return new MessageFilter(predicate == null ? further : predicate.and(further));
   }
 
-  Handler before(Handler handler) {
-    Predicate<Received> test = wanted;
+  Handler wrapHandler(Handler handler) {
+    Predicate<Received> test = predicate;
     if (test == null) {
       return handler;
     }
@@ -27,13 +27,13 @@ record MessageFilter(@Nullable Predicate<Received> wanted) {
       if (test.test(message)) {
         handler.handle(message);
       } else {
-        CurrentCall.skipped();
+        CurrentCall.markSkipped();
       }
     };
   }
 
-  AsyncHandler beforeAsync(AsyncHandler handler) {
-    Predicate<Received> test = wanted;
+  AsyncHandler wrapAsyncHandler(AsyncHandler handler) {
+    Predicate<Received> test = predicate;
     if (test == null) {
       return handler;
     }
@@ -41,13 +41,13 @@ record MessageFilter(@Nullable Predicate<Received> wanted) {
       if (test.test(message)) {
         return handler.handle(message);
       }
-      CurrentCall.skipped();
+      CurrentCall.markSkipped();
       return CompletableFuture.completedFuture(null);
     };
   }
 
-  BatchHandler beforeBatches(BatchHandler handler) {
-    Predicate<Received> test = wanted;
+  BatchHandler wrapBatchHandler(BatchHandler handler) {
+    Predicate<Received> test = predicate;
     if (test == null) {
       return handler;
     }
@@ -56,7 +56,7 @@ record MessageFilter(@Nullable Predicate<Received> wanted) {
       if (!passed.isEmpty()) {
         handler.handle(passed);
       } else {
-        CurrentCall.skipped();
+        CurrentCall.markSkipped();
       }
     };
   }

@@ -24,9 +24,9 @@ final class StartLine {
         handler instanceof DeduplicatingHandler || settings.bulkheads() != null
             ? " with effects once"
             : "",
-        order(settings),
+        describeOrdering(settings),
         describeConcurrency(settings),
-        deadLetters(settings));
+        describeDeadLetters(settings));
   }
 
   private static String describeConcurrency(ConsumerSettings settings) {
@@ -36,19 +36,19 @@ final class StartLine {
         : bulkheads.callsPerResource() + " for each database";
   }
 
-  private static String deadLetters(ConsumerSettings settings) {
+  private static String describeDeadLetters(ConsumerSettings settings) {
     if (settings.deadLetterTopic() != null) {
       return "dead letters to " + settings.deadLetterTopic();
     }
-    return settings.failures().rejectsSome()
+    return settings.failureClasses().hasRejectionPredicate()
         ? "dead letters to the dead-letter exchange of its queue, if that has one"
         : "no dead-letter topic";
   }
 
-  private static String order(ConsumerSettings settings) {
+  private static String describeOrdering(ConsumerSettings settings) {
     if (!settings.orderPerLane()) {
       return "per key";
     }
-    return settings.needsOwnLanes() ? "per lane" : "per lane as received";
+    return settings.needsExclusiveLanes() ? "per lane" : "per lane as received";
   }
 }

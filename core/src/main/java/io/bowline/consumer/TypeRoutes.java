@@ -29,14 +29,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TypeRoutes<H> {
   /** The most characters of an unknown name in an error. */
-  private static final int LONGEST_SHOWN = 200;
+  private static final int MAX_SHOWN_TYPE_CHARS = 200;
 
-  private final Map<String, H> handlers;
-  private final @Nullable H others;
+  private final Map<String, H> handlersByType;
+  private final @Nullable H fallbackHandler;
 
-  private TypeRoutes(Map<String, H> handlers, @Nullable H others) {
-    this.handlers = handlers;
-    this.others = others;
+  private TypeRoutes(Map<String, H> handlersByType, @Nullable H fallbackHandler) {
+    this.handlersByType = handlersByType;
+    this.fallbackHandler = fallbackHandler;
   }
 
   /** Returns routes that have no handler for any type yet. */
@@ -50,11 +50,11 @@ public final class TypeRoutes<H> {
    * @throws IllegalArgumentException if the name is blank, or has a handler already
    */
   public TypeRoutes<H> on(String type, H handler) {
-    Map<String, H> more = new TreeMap<>(handlers);
-    if (more.put(Names.required("type", type), Objects.requireNonNull(handler)) != null) {
+    Map<String, H> more = new TreeMap<>(handlersByType);
+    if (more.put(Names.requireNonBlank("type", type), Objects.requireNonNull(handler)) != null) {
       throw new IllegalArgumentException("Type " + type + " has a handler already");
     }
-    return new TypeRoutes<>(more, others);
+    return new TypeRoutes<>(more, fallbackHandler);
   }
 
   /**
@@ -64,7 +64,8 @@ public final class TypeRoutes<H> {
    * @throws IllegalArgumentException if the class declares no type, or one has a handler already
    */
   public TypeRoutes<H> on(Class<?> event, H handler) {
-    Set<String> types = DeclaredEvent.of(event).map(one -> one.classes().keySet()).orElse(Set.of());
+    Set<String> types =
+        DeclaredEvent.of(event).map(one -> one.classesByTypeName().keySet()).orElse(Set.of());
     if (types.isEmpty()) {
       throw new IllegalArgumentException(
           "%s declares no type: give it @BowlineEvent(type = …), or pass the type's name"
@@ -82,7 +83,7 @@ public final class TypeRoutes<H> {
    * One that does nothing skips them.
    */
   public TypeRoutes<H> otherwise(H handler) {
-    return new TypeRoutes<>(handlers, Objects.requireNonNull(handler));
+    return new TypeRoutes<>(handlersByType, Objects.requireNonNull(handler));
   }
 
   /**
@@ -92,21 +93,21 @@ public final class TypeRoutes<H> {
    */
   public H of(Received message) {
     String type = message.type().orElse(null);
-    H handler = type == null ? null : handlers.get(type);
+    H handler = type == null ? null : handlersByType.get(type);
     if (handler != null) {
       return handler;
     }
-    if (others != null) {
-      return others;
+    if (fallbackHandler != null) {
+      return fallbackHandler;
     }
     throw new Unprocessable(
         "Message %s of %s has %s, and there are handlers only for %s. Add a handler, or let the sender name one of these"
-            .formatted(message.id(), message.topic(), shown(type), handlers.keySet()));
+            .formatted(message.id(), message.topic(), describeType(type), handlersByType.keySet()));
   }
 
-  private static String shown(@Nullable String type) {
+  private static String describeType(@Nullable String type) {
     return type == null
         ? "no type header"
-        : "the type '" + UserText.shown(type, LONGEST_SHOWN) + "'";
+        : "the type '" + UserText.truncateAndEscape(type, MAX_SHOWN_TYPE_CHARS) + "'";
   }
 }

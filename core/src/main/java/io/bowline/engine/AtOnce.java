@@ -15,14 +15,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class AtOnce {
   private static final Logger log = LoggerFactory.getLogger(AtOnce.class);
-  private static final int MOST_REQUESTS = 8;
-  private static final int MOST_CLOSING = 256;
+  private static final int MAX_REQUEST_THREADS = 8;
+  private static final int MAX_CLOSING_THREADS = 256;
 
   private AtOnce() {}
 
   /** Makes a request for each item, at most eight at a time. */
-  public static <T> void each(List<T> all, Consumer<T> request) {
-    each("bowline-request", MOST_REQUESTS, all, request);
+  public static <T> void runForEach(List<T> all, Consumer<T> request) {
+    runForEach("bowline-request", MAX_REQUEST_THREADS, all, request);
   }
 
   /**
@@ -30,9 +30,9 @@ public final class AtOnce {
    * not stop the others.
    */
   public static <T> void close(List<T> all, Consumer<T> closing) {
-    each(
+    runForEach(
         "bowline-closing",
-        MOST_CLOSING,
+        MAX_CLOSING_THREADS,
         all,
         one -> {
           try {
@@ -47,7 +47,8 @@ public final class AtOnce {
    * Returns when no step runs any more. After a failure no further step begins, and the first
    * failure is thrown. An interrupt is passed on to the steps.
    */
-  private static <T> void each(String threadName, int mostThreads, List<T> all, Consumer<T> step) {
+  private static <T> void runForEach(
+      String threadName, int maxThreads, List<T> all, Consumer<T> step) {
     if (all.size() <= 1) {
       all.forEach(step);
       return;
@@ -65,9 +66,9 @@ public final class AtOnce {
             failure.compareAndSet(null, e);
           }
         };
-    join(
+    joinAll(
         Stream.generate(() -> Threads.start(threadName, work))
-            .limit(Math.min(mostThreads, all.size()))
+            .limit(Math.min(maxThreads, all.size()))
             .toList());
     if (failure.get() instanceof RuntimeException thrown) {
       throw thrown;
@@ -77,7 +78,7 @@ public final class AtOnce {
     }
   }
 
-  private static void join(List<Thread> threads) {
+  private static void joinAll(List<Thread> threads) {
     boolean interrupted = false;
     for (Thread thread : threads) {
       while (thread.isAlive()) {

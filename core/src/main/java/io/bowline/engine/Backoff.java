@@ -14,7 +14,7 @@ public final class Backoff {
   private final Retry delays;
   private final RandomGenerator random;
   private int failures;
-  private long end;
+  private long waitEndNanos;
 
   public Backoff(Retry delays, RandomGenerator random) {
     this.delays = delays;
@@ -27,10 +27,10 @@ public final class Backoff {
   }
 
   /** Begins the next, longer wait, and returns its length. */
-  public long failed(long now) {
+  public long recordFailure(long now) {
     failures = Math.min(failures, Integer.MAX_VALUE - 1) + 1;
     long wait = SteadyClock.nanos(delays.delayAfter(failures, random));
-    end = now + wait;
+    waitEndNanos = now + wait;
     return wait;
   }
 
@@ -40,8 +40,8 @@ public final class Backoff {
   }
 
   /** Moves the end of the current wait. */
-  public void endAt(long time) {
-    end = time;
+  public void endWaitAt(long time) {
+    waitEndNanos = time;
   }
 
   /** The failures since the last reset. */
@@ -50,11 +50,11 @@ public final class Backoff {
   }
 
   /** The rest of the wait; 0 if there is none. */
-  public long left(long now) {
-    return failures == 0 ? 0 : Math.max(0, end - now);
+  public long remainingNanos(long now) {
+    return failures == 0 ? 0 : Math.max(0, waitEndNanos - now);
   }
 
   public boolean isOver(long now) {
-    return left(now) == 0;
+    return remainingNanos(now) == 0;
   }
 }

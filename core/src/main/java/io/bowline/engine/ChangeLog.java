@@ -8,8 +8,8 @@ import org.slf4j.LoggerFactory;
 /** Logs the actions of operators that change or destroy data, as INFO of one logger. */
 public final class ChangeLog {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.changes");
-  private static final int MAX_WHO = 200;
-  private static final int MAX_WHAT = 10_000;
+  private static final int MAX_USER_LENGTH = 200;
+  private static final int MAX_ACTION_LENGTH = 10_000;
 
   private ChangeLog() {}
 
@@ -24,6 +24,10 @@ public final class ChangeLog {
    * @param what the action, without a body or a secret
    */
   public static void record(String who, Instant when, String what) {
-    log.info("{} at {}: {}", UserText.shown(who, MAX_WHO), when, UserText.shown(what, MAX_WHAT));
+    log.info(
+        "{} at {}: {}",
+        UserText.truncateAndEscape(who, MAX_USER_LENGTH),
+        when,
+        UserText.truncateAndEscape(what, MAX_ACTION_LENGTH));
   }
 }

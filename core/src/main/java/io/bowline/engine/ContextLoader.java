@@ -16,10 +16,10 @@ public final class ContextLoader {
    * inherit. The caller's loader is kept if it finds the class, since it may also know plug-ins of
    * the application.
    */
-  public static <T> T finding(Class<?> type, Supplier<T> work) {
+  public static <T> T runWithLoaderOf(Class<?> type, Supplier<T> work) {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
-    if (finds(before, type)) {
+    if (canLoad(before, type)) {
       return work.get();
     }
     thread.setContextClassLoader(type.getClassLoader());
@@ -30,7 +30,7 @@ public final class ContextLoader {
     }
   }
 
-  private static boolean finds(@Nullable ClassLoader loader, Class<?> type) {
+  private static boolean canLoad(@Nullable ClassLoader loader, Class<?> type) {
     try {
       return Class.forName(type.getName(), false, loader) == type;
     } catch (ClassNotFoundException unknown) {

@@ -16,9 +16,9 @@ public final class CurrentCall {
    * same names.
    */
   public interface Checks {
-    void announce(DeduplicatingHandler handler, Object owner);
+    void announceHandler(DeduplicatingHandler handler, Object owner);
 
-    void skipped();
+    void markSkipped();
 
     @Nullable Class<?> fatalClassOf(Throwable failure);
 
@@ -42,18 +42,18 @@ public final class CurrentCall {
    * @param owner its inbox or version guard, which is checked once for each consumer
    * @throws RuntimeException if it must not run for this consumer
    */
-  public static void announce(DeduplicatingHandler handler, Object owner) {
+  public static void announceHandler(DeduplicatingHandler handler, Object owner) {
     Checks checks = CURRENT.get();
     if (checks != null) {
-      checks.announce(handler, owner);
+      checks.announceHandler(handler, owner);
     }
   }
 
   /** No message has reached the user's handler, so a success says nothing about an outage. */
-  public static void skipped() {
+  public static void markSkipped() {
     Checks checks = CURRENT.get();
     if (checks != null) {
-      checks.skipped();
+      checks.markSkipped();
     }
   }
 

@@ -13,10 +13,10 @@ public interface DeduplicatingHandler {
    * @return what is called when that consumer has ended, or has failed to start; possibly twice
    * @throws IllegalStateException if it must not start
    */
-  Runnable serve(String topic, String group);
+  Runnable registerConsumer(String topic, String group);
 
   /** Whether the handler defers messages until later ones of their key have been handled. */
-  default boolean reorders() {
+  default boolean canReorder() {
     return false;
   }
 

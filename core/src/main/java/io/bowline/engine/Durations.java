@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 
 /** Durations as text: in settings, logs and errors. Thread-safe. */
 public final class Durations {
-  private static final Pattern FORM = Pattern.compile("([0-9]{1,9})(ms|s|m|h|d)");
+  private static final Pattern DURATION_PATTERN = Pattern.compile("([0-9]{1,9})(ms|s|m|h|d)");
 
   private Durations() {}
 
@@ -20,7 +20,7 @@ public final class Durations {
    * @return empty if the text has another form, or the duration is zero
    */
   public static Optional<Duration> parse(String text) {
-    Matcher parts = FORM.matcher(text);
+    Matcher parts = DURATION_PATTERN.matcher(text);
     if (!parts.matches()) {
       return Optional.empty();
     }
@@ -37,11 +37,11 @@ public final class Durations {
   }
 
   /** Returns a text such as {@code 1 h 5 min 2.500 s}. */
-  public static String words(Duration span) {
+  public static String format(Duration span) {
     StringJoiner words = new StringJoiner(" ");
-    add(words, span.toDays(), "d");
-    add(words, span.toHoursPart(), "h");
-    add(words, span.toMinutesPart(), "min");
+    addUnlessZero(words, span.toDays(), "d");
+    addUnlessZero(words, span.toHoursPart(), "h");
+    addUnlessZero(words, span.toMinutesPart(), "min");
     if (words.length() == 0 || span.toSecondsPart() > 0 || span.toMillisPart() > 0) {
       String millis = span.toMillisPart() == 0 ? "" : ".%03d".formatted(span.toMillisPart());
       words.add(span.toSecondsPart() + millis + " s");
@@ -49,7 +49,7 @@ public final class Durations {
     return words.toString();
   }
 
-  private static void add(StringJoiner words, long count, String unit) {
+  private static void addUnlessZero(StringJoiner words, long count, String unit) {
     if (count > 0) {
       words.add(count + " " + unit);
     }
@@ -60,7 +60,7 @@ public final class Durations {
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
-  public static Duration atLeastOneMilli(String what, Duration value) {
+  public static Duration requireAtLeastOneMilli(String what, Duration value) {
     if (value.toMillis() < 1) {
       throw new IllegalArgumentException("A " + what + " is at least 1 ms, but it was " + value);
     }

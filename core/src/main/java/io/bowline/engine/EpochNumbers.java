@@ -30,9 +30,9 @@ public final class EpochNumbers {
   private static final double TOO_MANY_DAYS = 3e6;
 
   /** The years 2001 and 2100 in seconds. */
-  private static final double PRESENT_FROM = 1e9;
+  private static final double PRESENT_FROM_SECONDS = 1e9;
 
-  private static final double PRESENT_TO = 4.1e9;
+  private static final double PRESENT_TO_SECONDS = 4.1e9;
 
   /**
    * Midnight in any zone is a multiple of a quarter of an hour, so a date of birth in early 1970 is
@@ -55,22 +55,23 @@ public final class EpochNumbers {
   }
 
   /** What is wrong with a time that was read from this text, without the text; empty if nothing. */
-  public static Optional<String> misreading(String text, @Nullable Object time) {
+  public static Optional<String> findUnitError(String text, @Nullable Object time) {
     if (!NUMBER.matcher(text.strip()).matches()) {
       return Optional.empty();
     }
     double number = Double.parseDouble(text.strip());
     if (time instanceof LocalDate date) {
-      return Math.abs(number) > TOO_MANY_DAYS && isAbout(number, (double) date.toEpochDay())
+      return Math.abs(number) > TOO_MANY_DAYS
+              && isWithinTenPercent(number, (double) date.toEpochDay())
           ? Optional.of("a date as too large a number, where ISO 8601 or days are expected,")
           : Optional.empty();
     }
-    double seconds = seconds(time);
-    if (Math.abs(number) >= TOO_MANY_SECONDS && isAbout(number, seconds)) {
+    double seconds = toEpochSeconds(time);
+    if (Math.abs(number) >= TOO_MANY_SECONDS && isWithinTenPercent(number, seconds)) {
       return Optional.of(
           "a time as a number of milliseconds, where ISO 8601 or seconds are expected,");
     }
-    if (isPresentButNotInMillis(number) && isAbout(number, seconds * 1e3)) {
+    if (isPresentButNotInMillis(number) && isWithinTenPercent(number, seconds * 1e3)) {
       return Optional.of(
           "a time as a number of another unit, where ISO 8601 or milliseconds are expected,");
     }
@@ -78,21 +79,21 @@ public final class EpochNumbers {
   }
 
   private static boolean isPresentButNotInMillis(double number) {
-    return (isPresent(number) && number % QUARTER_HOUR_MILLIS != 0)
-        || isPresent(number / 1e6)
-        || isPresent(number / 1e9);
+    return (isInPresentCentury(number) && number % QUARTER_HOUR_MILLIS != 0)
+        || isInPresentCentury(number / 1e6)
+        || isInPresentCentury(number / 1e9);
   }
 
-  private static boolean isPresent(double seconds) {
-    return seconds >= PRESENT_FROM && seconds < PRESENT_TO;
+  private static boolean isInPresentCentury(double seconds) {
+    return seconds >= PRESENT_FROM_SECONDS && seconds < PRESENT_TO_SECONDS;
   }
 
-  private static boolean isAbout(double number, double read) {
+  private static boolean isWithinTenPercent(double number, double read) {
     return Math.abs(number / read - 1) < 0.1;
   }
 
   @SuppressWarnings("JavaUtilDate") // the type is the user's choice
-  private static double seconds(@Nullable Object time) {
+  private static double toEpochSeconds(@Nullable Object time) {
     if (time instanceof Date date) {
       return date.getTime() / 1e3;
     }

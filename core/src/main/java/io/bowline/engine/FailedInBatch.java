@@ -16,13 +16,13 @@ public final class FailedInBatch extends RuntimeException {
 
   /** Reports that the batch failed at the message with this id and position in its lane. */
   public FailedInBatch(String id, String position, Throwable cause) {
-    super("The batch failed at message " + UserText.escaped(id) + ": " + cause, cause, true, false);
+    super("The batch failed at message " + UserText.escape(id) + ": " + cause, cause, true, false);
     this.id = id;
     this.position = position;
   }
 
   /** Whether this is the message that failed. */
-  public boolean isAt(String id, String position) {
+  public boolean isFailedMessage(String id, String position) {
     return this.id.equals(id) && this.position.equals(position);
   }
 

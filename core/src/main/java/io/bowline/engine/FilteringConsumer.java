@@ -9,5 +9,5 @@ public interface FilteringConsumer {
    * Whether the consumer's handler gets messages with this tag; null stands for messages without
    * one.
    */
-  boolean wants(@Nullable String tag);
+  boolean acceptsTag(@Nullable String tag);
 }

@@ -16,10 +16,10 @@ public enum InboxVerdict {
   THROW;
 
   /** How many transactions are begun for one call of the handler. */
-  public static final int ATTEMPTS = 5;
+  public static final int MAX_ATTEMPTS = 5;
 
   /** How long after the first attempt another one may begin: 5 s. */
-  public static final Duration AGAIN_WITHIN = Duration.ofSeconds(5);
+  public static final Duration RETRY_WINDOW = Duration.ofSeconds(5);
 
   /** When the transaction failed. */
   public enum Phase {
@@ -49,10 +49,10 @@ public enum InboxVerdict {
    * Decides what follows a failed transaction of an inbox.
    *
    * @param attempt the number of the attempt, from 1
-   * @param since the time since the first attempt began
+   * @param elapsed the time since the first attempt began
    */
-  public static InboxVerdict of(Phase phase, Cause kind, int attempt, Duration since) {
-    boolean more = attempt < ATTEMPTS && since.compareTo(AGAIN_WITHIN) < 0;
+  public static InboxVerdict of(Phase phase, Cause kind, int attempt, Duration elapsed) {
+    boolean more = attempt < MAX_ATTEMPTS && elapsed.compareTo(RETRY_WINDOW) < 0;
     // A broken connection may be noticed late, so there is always a second attempt.
     boolean afterBreak = more || attempt == 1;
     return switch (phase) {

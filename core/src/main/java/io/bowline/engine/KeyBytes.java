@@ -18,14 +18,15 @@ public final class KeyBytes {
   public static final String HEX = "hex";
 
   private static final String PREFIX = "0x";
-  private static final int REPLACEMENT = 0xfffd;
+  private static final int REPLACEMENT_CHARACTER = 0xfffd;
 
   private KeyBytes() {}
 
   /** The key as UTF-8, or else as 0x and hexadecimal digits. */
-  public static String text(byte[] key) {
+  public static String toText(byte[] key) {
     String text = new String(key, UTF_8);
-    boolean exact = text.indexOf(REPLACEMENT) < 0 || Arrays.equals(text.getBytes(UTF_8), key);
+    boolean exact =
+        text.indexOf(REPLACEMENT_CHARACTER) < 0 || Arrays.equals(text.getBytes(UTF_8), key);
     return exact ? text : PREFIX + HexFormat.of().formatHex(key);
   }
 
@@ -36,7 +37,7 @@ public final class KeyBytes {
     }
     try {
       return Optional.of(HexFormat.of().parseHex(key, PREFIX.length(), key.length()))
-          .filter(bytes -> text(bytes).equals(key));
+          .filter(bytes -> toText(bytes).equals(key));
     } catch (IllegalArgumentException noHex) { // another program kept the header with a new key
       return Optional.empty();
     }

@@ -21,20 +21,20 @@ import org.slf4j.LoggerFactory;
  */
 public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
   /** The longest pause between two attempts: 5 s. */
-  public static final Duration TRIED_AT_LEAST_EVERY = Duration.ofSeconds(5);
+  public static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(5);
 
   private static final Logger log = LoggerFactory.getLogger(LateStart.class);
   private static final Retry RETRY =
-      Retry.forever().backoff(Duration.ofMillis(100), TRIED_AT_LEAST_EVERY);
+      Retry.forever().backoff(Duration.ofMillis(100), MAX_RETRY_DELAY);
 
   /** How long the closing waits for an attempt in progress: 1 min. */
-  private static final long LAST_TRY_MILLIS = TimeUnit.MINUTES.toMillis(1);
+  private static final long CLOSE_TIMEOUT_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-  private final String what;
+  private final String description;
   private final Supplier<? extends T> start;
   private final OncePerMinute warnings = new OncePerMinute();
-  private final Semaphore hurry = new Semaphore(0);
-  private final CountDownLatch triesOver = new CountDownLatch(1);
+  private final Semaphore retrySignal = new Semaphore(0);
+  private final CountDownLatch attemptsEnded = new CountDownLatch(1);
   private volatile @Nullable T started;
   private volatile @Nullable Throwable failure;
   private volatile boolean closing;
@@ -48,14 +48,14 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     }
   }
 
-  private LateStart(String what, Supplier<? extends T> start) {
-    this.what = what;
+  private LateStart(String description, Supplier<? extends T> start) {
+    this.description = description;
     this.start = start;
   }
 
   /**
    * Begins to start something, and returns at once. The tries do not keep the JVM alive, nor does a
-   * consumer that they start: for one, use {@link #keepingAlive}.
+   * consumer that they start: for one, use {@link #startKeepingJvmAlive}.
    *
    * @param what its name in the log: {@code "relay of outbox trades"}
    * @param start starts it; called again after it threw, always by the same thread, which is not
@@ -63,22 +63,22 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
    */
   public static <T extends AutoCloseable> LateStart<T> of(
       String what, Supplier<? extends T> start) {
-    return begin(what, start, true);
+    return startInBackground(what, start, true);
   }
 
   /**
    * Begins to start a consumer, and returns at once: the JVM stays alive until this is closed, as
    * it does for a consumer that starts at once.
    */
-  public static <T extends AutoCloseable> LateStart<T> keepingAlive(
+  public static <T extends AutoCloseable> LateStart<T> startKeepingJvmAlive(
       String what, Supplier<? extends T> start) {
-    return begin(what, start, false);
+    return startInBackground(what, start, false);
   }
 
-  private static <T extends AutoCloseable> LateStart<T> begin(
+  private static <T extends AutoCloseable> LateStart<T> startInBackground(
       String what, Supplier<? extends T> start, boolean daemon) {
     LateStart<T> late = new LateStart<>(what, start);
-    Thread thread = new Thread(late::run, "bowline-start-" + what.replace(' ', '-'));
+    Thread thread = new Thread(late::retryUntilStarted, "bowline-start-" + what.replace(' ', '-'));
     thread.setDaemon(daemon); // the polling thread of a consumer inherits it
     thread.start();
     return late;
@@ -89,15 +89,15 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
    *
    * @throws RuntimeException if it does not start; it is not tried again
    */
-  public static <T extends AutoCloseable> LateStart<T> now(
+  public static <T extends AutoCloseable> LateStart<T> startNow(
       String what, Supplier<? extends T> start) {
     LateStart<T> late = new LateStart<>(what, start);
     late.started = start.get();
-    late.triesOver.countDown();
+    late.attemptsEnded.countDown();
     return late;
   }
 
-  private void run() {
+  private void retryUntilStarted() {
     for (int attempt = 1; !closing && started == null; attempt++) {
       try {
         started = start.get();
@@ -105,18 +105,21 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
       } catch (RuntimeException | Error thrown) {
         failure = thrown;
         if (!closing && !(thrown instanceof NotYet) && warnings.allows("start")) {
-          log.warn("The {} does not start, and is tried again. Logged once a minute", what, thrown);
+          log.warn(
+              "The {} does not start, and is tried again. Logged once a minute",
+              description,
+              thrown);
         }
-        await(RETRY.delayAfter(attempt, Machine.REAL.random()));
+        awaitNextAttempt(RETRY.delayAfter(attempt, Machine.REAL.random()));
       }
     }
-    triesOver.countDown();
+    attemptsEnded.countDown();
   }
 
-  private void await(Duration pause) {
+  private void awaitNextAttempt(Duration pause) {
     try {
-      boolean hurried = hurry.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
-      log.debug("The start of the {} is tried again; asked to: {}", what, hurried);
+      boolean hurried = retrySignal.tryAcquire(pause.toNanos(), TimeUnit.NANOSECONDS);
+      log.debug("The start of the {} is tried again; asked to: {}", description, hurried);
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
       closing = true;
@@ -135,8 +138,8 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
 
   /** Ends the pause between two tries. */
   public void retryNow() {
-    if (hurry.availablePermits() == 0) {
-      hurry.release();
+    if (retrySignal.availablePermits() == 0) {
+      retrySignal.release();
     }
   }
 
@@ -146,31 +149,31 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     closing = true;
     retryNow();
     try {
-      boolean over = triesOver.await(LAST_TRY_MILLIS, TimeUnit.MILLISECONDS);
-      log.debug("The start of the {} has ended: {}", what, over);
+      boolean over = attemptsEnded.await(CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      log.debug("The start of the {} has ended: {}", description, over);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
     T running = started;
     if (running != null) {
-      end(running);
+      closeLoggingFailure(running);
     }
   }
 
   /** The name of the resource, as it appears in the log. */
   @Override
   public String toString() {
-    return what;
+    return description;
   }
 
-  private void end(T running) {
+  private void closeLoggingFailure(T running) {
     try {
       running.close();
     } catch (Exception failed) {
       if (failed instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      log.warn("The {} could not be closed", what, failed);
+      log.warn("The {} could not be closed", description, failed);
     }
   }
 }

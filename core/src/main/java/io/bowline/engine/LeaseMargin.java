@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /** The part of a lease that its holder may use, and when it renews it. */
 public final class LeaseMargin {
-  private static final int UNUSED = 6;
+  private static final int MARGIN_DIVISOR = 6;
 
   private LeaseMargin() {}
 
@@ -15,7 +15,7 @@ public final class LeaseMargin {
    * later for its holder than in the store.
    */
   public static long usableNanos(Duration lease) {
-    return lease.minus(lease.dividedBy(UNUSED)).toNanos();
+    return lease.minus(lease.dividedBy(MARGIN_DIVISOR)).toNanos();
   }
 
   /**

@@ -24,18 +24,18 @@ public final class MemoryBudget {
 
   private static final Logger log = LoggerFactory.getLogger(MemoryBudget.class);
 
-  private static final int PART_OF_HEAP = 3;
+  private static final int BUDGET_HEAP_DIVISOR = 3;
 
-  private static final int FLOORS_PART_OF_HEAP = 4;
-  private static final int CACHE_FLOORS_PART_OF_HEAP = 8;
-  private static final int LEAST_PART_OF_HEAP = 256;
+  private static final int FLOORS_HEAP_DIVISOR = 4;
+  private static final int CACHE_FLOORS_HEAP_DIVISOR = 8;
+  private static final int MIN_FLOOR_HEAP_DIVISOR = 256;
 
   /** Floors that leave the application less than this part of the heap cause a warning. */
-  private static final int APPLICATION_PART_OF_HEAP = 4;
+  private static final int APPLICATION_HEAP_DIVISOR = 4;
 
-  private final long heap;
+  private final long heapBytes;
   private final Set<Share> members = new CopyOnWriteArraySet<>();
-  private boolean warned;
+  private boolean warnedOfSmallHeap;
 
   private enum Kind {
     FIXED,
@@ -49,21 +49,22 @@ public final class MemoryBudget {
   }
 
   /** A budget in a heap of this many bytes. */
-  public MemoryBudget(long heap) {
-    this.heap = heap;
+  public MemoryBudget(long heapBytes) {
+    this.heapBytes = heapBytes;
   }
 
   /** The memory that one consumer, producer or relay may hold. */
   public final class Share implements AutoCloseable {
-    private volatile long least;
-    private final long most;
+    private volatile long floorBytes;
+    private final long maxBytes;
     private final Kind kind;
-    private long overhead;
-    private volatile LongSupplier held = () -> 0;
+    private long busyOverheadBytes;
+    private volatile LongSupplier usedBytes = () -> 0;
 
-    private Share(long most, Kind kind) {
-      this.least = kind == Kind.FIXED ? most : Math.min(most, heap / LEAST_PART_OF_HEAP);
-      this.most = most;
+    private Share(long maxBytes, Kind kind) {
+      this.floorBytes =
+          kind == Kind.FIXED ? maxBytes : Math.min(maxBytes, heapBytes / MIN_FLOOR_HEAP_DIVISOR);
+      this.maxBytes = maxBytes;
       this.kind = kind;
     }
 
@@ -71,25 +72,25 @@ public final class MemoryBudget {
      * The current limit of this share. Computing it reads all other shares, so do not call it for
      * each message.
      */
-    public long bytes() {
-      if (least == most) {
-        return most;
+    public long currentLimitBytes() {
+      if (floorBytes == maxBytes) {
+        return maxBytes;
       }
-      long free = heap / PART_OF_HEAP;
+      long free = heapBytes / BUDGET_HEAP_DIVISOR;
       for (Share other : members) {
-        free -= other == this ? 0 : other.held.getAsLong();
+        free -= other == this ? 0 : other.usedBytes.getAsLong();
       }
-      return Math.max(least, Math.min(most, free / 2));
+      return Math.max(floorBytes, Math.min(maxBytes, free / 2));
     }
 
     /** The limit of this share when the other members have used up the budget. */
-    public long least() {
-      return least;
+    public long floorBytes() {
+      return floorBytes;
     }
 
     /** The limit of this share while the other members are idle. */
-    public long most() {
-      return most;
+    public long maxBytes() {
+      return maxBytes;
     }
 
     /**
@@ -97,15 +98,15 @@ public final class MemoryBudget {
      *
      * @param heldBytes called by any thread; it must not wait, and may be slightly out of date
      */
-    public void count(LongSupplier heldBytes) {
-      count(heldBytes, 0);
+    public void trackUsage(LongSupplier heldBytes) {
+      trackUsage(heldBytes, 0);
     }
 
     /** Counts a member that needs so many bytes beyond its floor while it is busy. */
-    public void count(LongSupplier heldBytes, long overheadBytes) {
+    public void trackUsage(LongSupplier heldBytes, long overheadBytes) {
       if (kind != Kind.FIXED) {
-        held = heldBytes;
-        overhead = overheadBytes;
+        usedBytes = heldBytes;
+        busyOverheadBytes = overheadBytes;
         members.add(this);
         divideFloors();
         warnIfHeapIsTooSmall();
@@ -120,23 +121,23 @@ public final class MemoryBudget {
   }
 
   /** A limit that the user has set. It neither changes nor counts against the budget. */
-  public Share fixed(long bytes) {
+  public Share fixedShare(long bytes) {
     return new Share(bytes, Kind.FIXED);
   }
 
   /** A share of at most this many bytes, and of at most the heap divided by {@code partOfHeap}. */
   public Share share(long bytes, int partOfHeap) {
-    return new Share(Math.min(bytes, heap / partOfHeap), Kind.MESSAGES);
+    return new Share(Math.min(bytes, heapBytes / partOfHeap), Kind.MESSAGES);
   }
 
   /** A {@link #share} with the lower floor, for what a member can work without. */
   public Share cacheShare(long bytes, int partOfHeap) {
-    return new Share(Math.min(bytes, heap / partOfHeap), Kind.CACHE);
+    return new Share(Math.min(bytes, heapBytes / partOfHeap), Kind.CACHE);
   }
 
   private synchronized void divideFloors() {
-    divideFloors(Kind.MESSAGES, heap / FLOORS_PART_OF_HEAP);
-    divideFloors(Kind.CACHE, heap / CACHE_FLOORS_PART_OF_HEAP);
+    divideFloors(Kind.MESSAGES, heapBytes / FLOORS_HEAP_DIVISOR);
+    divideFloors(Kind.CACHE, heapBytes / CACHE_FLOORS_HEAP_DIVISOR);
   }
 
   /** Members with a small maximum leave the rest of their equal parts to the others. */
@@ -144,27 +145,29 @@ public final class MemoryBudget {
     List<Share> smallestFirst =
         members.stream()
             .filter(member -> member.kind == kind)
-            .sorted(Comparator.comparingLong(Share::most))
+            .sorted(Comparator.comparingLong(Share::maxBytes))
             .toList();
     long left = bytes;
     int sharers = smallestFirst.size();
     for (Share member : smallestFirst) {
-      member.least = Math.min(member.most, Math.max(heap / LEAST_PART_OF_HEAP, left / sharers--));
-      left -= member.least;
+      member.floorBytes =
+          Math.min(member.maxBytes, Math.max(heapBytes / MIN_FLOOR_HEAP_DIVISOR, left / sharers--));
+      left -= member.floorBytes;
     }
   }
 
   private synchronized void warnIfHeapIsTooSmall() {
-    long needed = members.stream().mapToLong(member -> member.least + member.overhead).sum();
-    if (needed > heap - heap / APPLICATION_PART_OF_HEAP && !warned) {
-      warned = true;
+    long needed =
+        members.stream().mapToLong(member -> member.floorBytes + member.busyOverheadBytes).sum();
+    if (needed > heapBytes - heapBytes / APPLICATION_HEAP_DIVISOR && !warnedOfSmallHeap) {
+      warnedOfSmallHeap = true;
       log.warn(
           "The consumers, producers and relays opened so far can need {} MiB if all are busy at"
               + " once, of a heap of {} MiB, so a backlog can end in an OutOfMemoryError. Run"
               + " fewer consumers in this process, or give them a lower maxInMemory, and on Kafka a"
               + " lower fetch.max.bytes. Logged once",
           needed >> 20,
-          heap >> 20);
+          heapBytes >> 20);
     }
   }
 }

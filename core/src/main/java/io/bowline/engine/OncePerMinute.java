@@ -9,13 +9,13 @@ import java.util.Map;
  * keeps 256 causes; beyond that, the oldest may be logged again earlier. Thread-safe.
  */
 public final class OncePerMinute {
-  private static final long PAUSE = Duration.ofMinutes(1).toNanos();
+  private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
   private static final int MAX_CAUSES = 256;
 
-  private final Map<String, Logged> logged = new BoundedMap<>(MAX_CAUSES);
+  private final Map<String, Logged> lastLoggedByCause = new BoundedMap<>(MAX_CAUSES);
 
   /** When a cause was last logged, and how often it has occurred since. */
-  private record Logged(long at, long since) {}
+  private record Logged(long loggedAtNanos, long suppressedCount) {}
 
   /** Creates a limiter that has logged no warning yet. */
   public OncePerMinute() {}
@@ -39,13 +39,13 @@ public final class OncePerMinute {
   }
 
   synchronized long count(String cause, long now) {
-    Logged last = logged.get(cause);
-    if (last != null && now - last.at < PAUSE) {
-      logged.put(cause, new Logged(last.at, last.since + 1));
+    Logged last = lastLoggedByCause.get(cause);
+    if (last != null && now - last.loggedAtNanos < INTERVAL_NANOS) {
+      lastLoggedByCause.put(cause, new Logged(last.loggedAtNanos, last.suppressedCount + 1));
       return 0;
     }
-    logged.remove(cause);
-    logged.put(cause, new Logged(now, 0));
-    return last == null ? 1 : last.since + 1;
+    lastLoggedByCause.remove(cause);
+    lastLoggedByCause.put(cause, new Logged(now, 0));
+    return last == null ? 1 : last.suppressedCount + 1;
   }
 }

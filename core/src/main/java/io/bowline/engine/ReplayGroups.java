@@ -11,7 +11,7 @@ public final class ReplayGroups {
     return group + SUFFIX;
   }
 
-  public static boolean isOne(String name) {
+  public static boolean isReplayGroup(String name) {
     return name.endsWith(SUFFIX);
   }
 }

@@ -8,10 +8,10 @@ import java.util.Objects;
 /** The checks of a scheduled send that all outboxes share. */
 public final class ScheduledSends {
   /** The most bytes of the body and characters of the headers, together: 4 MiB. */
-  public static final int MOST_BYTES = 4 << 20;
+  public static final int MAX_BYTES = 4 << 20;
 
   /** A time from here on is a mistake, such as milliseconds that were taken for seconds. */
-  private static final Instant TOO_LATE = Instant.parse("3000-01-01T00:00:00Z");
+  private static final Instant DUE_TIME_LIMIT = Instant.parse("3000-01-01T00:00:00Z");
 
   private ScheduledSends() {}
 
@@ -23,10 +23,10 @@ public final class ScheduledSends {
    */
   public static long dueMillis(Instant due) {
     Objects.requireNonNull(due, "The due time is null: append a message that is to be sent now");
-    if (!due.isBefore(TOO_LATE)) {
+    if (!due.isBefore(DUE_TIME_LIMIT)) {
       throw new IllegalArgumentException(
           "A message cannot be scheduled for %s, only for a time before %s: check the unit of the time"
-              .formatted(due, TOO_LATE));
+              .formatted(due, DUE_TIME_LIMIT));
     }
     return due.isBefore(Instant.EPOCH) ? 0 : due.plusNanos(999_999).toEpochMilli();
   }
@@ -34,23 +34,23 @@ public final class ScheduledSends {
   /**
    * Checks the size of a message.
    *
-   * @throws IllegalArgumentException if it is above {@link #MOST_BYTES}
+   * @throws IllegalArgumentException if it is above {@link #MAX_BYTES}
    */
   public static void checkSize(String topic, Map<String, String> headers, byte[] body) {
     long size = body.length;
     for (Map.Entry<String, String> header : headers.entrySet()) {
       size += (long) header.getKey().length() + header.getValue().length();
     }
-    if (size > MOST_BYTES) {
+    if (size > MAX_BYTES) {
       throw new IllegalArgumentException(
           ("A message of %d bytes to topic %s cannot be scheduled, since body and headers may have"
                   + " %d: store the content elsewhere, and send a reference to it")
-              .formatted(size, topic, MOST_BYTES));
+              .formatted(size, topic, MAX_BYTES));
     }
   }
 
   /** The error for an id under which another message is scheduled. */
-  public static IllegalArgumentException idInUse(String outbox, String id) {
+  public static IllegalArgumentException idInUseError(String outbox, String id) {
     return new IllegalArgumentException(
         ("Message %s was not scheduled, since one with this id is scheduled in outbox %s already:"
                 + " reschedule or cancel that one, or use another id")

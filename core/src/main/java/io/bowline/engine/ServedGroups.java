@@ -13,9 +13,9 @@ import org.slf4j.LoggerFactory;
 public final class ServedGroups {
   private static final Logger log = LoggerFactory.getLogger(ServedGroups.class);
 
-  private final String memory;
-  private final String own;
-  private final List<Served> running = new ArrayList<>();
+  private final String storeDescription;
+  private final String ownGroup;
+  private final List<Served> runningConsumers = new ArrayList<>();
 
   /** Compared by identity, so that a consumer removes only itself. */
   private static final class Served {
@@ -29,40 +29,40 @@ public final class ServedGroups {
   }
 
   /**
-   * @param memory the inbox or guard, as the subject of a sentence
-   * @param own the group that it was opened for
+   * @param storeDescription the inbox or guard, as the subject of a sentence
+   * @param ownGroup the group that it was opened for
    */
-  public ServedGroups(String memory, String own) {
-    this.memory = memory;
-    this.own = own;
+  public ServedGroups(String storeDescription, String ownGroup) {
+    this.storeDescription = storeDescription;
+    this.ownGroup = ownGroup;
   }
 
-  /** See {@link DeduplicatingHandler#serve}. */
-  public synchronized Runnable serve(String topic, String group) {
-    for (Served other : running) {
+  /** See {@link DeduplicatingHandler#registerConsumer}. */
+  public synchronized Runnable registerConsumer(String topic, String group) {
+    for (Served other : runningConsumers) {
       if (other.topic.equals(topic) && !other.group.equals(group)) {
         throw new IllegalStateException(
             ("Consumer %s of %s is not started. %s, opened for group %s, already serves group %s of"
                  + " that topic, and each group would skip the messages of the other. Open one for"
                  + " each group, under the group's name")
-                .formatted(group, topic, memory, own, other.group));
+                .formatted(group, topic, storeDescription, ownGroup, other.group));
       }
     }
-    if (!group.equals(own)) {
+    if (!group.equals(ownGroup)) {
       log.warn(
           "{} was opened for group {}, but serves group {} of {}. If another group of that topic"
               + " uses the same name, each skips the messages of the other",
-          memory,
-          own,
+          storeDescription,
+          ownGroup,
           group,
           topic);
     }
     Served served = new Served(topic, group);
-    running.add(served);
-    return () -> leave(served);
+    runningConsumers.add(served);
+    return () -> unregisterConsumer(served);
   }
 
-  private synchronized void leave(Served served) {
-    running.remove(served);
+  private synchronized void unregisterConsumer(Served served) {
+    runningConsumers.remove(served);
   }
 }

@@ -14,26 +14,26 @@ import java.util.function.LongSupplier;
  * gets no permit is woken when one is offered to it, and consumers take turns. Thread-safe.
  *
  * <p>A consumer may not use its offer, for example because it was paused meanwhile. So an offer
- * expires after {@link #OFFERED_FOR}, and consumers that wait must ask again at that interval.
+ * expires after {@link #OFFER_TIMEOUT}, and consumers that wait must ask again at that interval.
  */
 public final class SharedConcurrency {
   /** How long a permit is kept for the consumer whose turn it is. */
-  public static final Duration OFFERED_FOR = Duration.ofMillis(100);
+  public static final Duration OFFER_TIMEOUT = Duration.ofMillis(100);
 
-  private final LongSupplier nanos;
-  private final Set<Share> waiting = new LinkedHashSet<>();
+  private final LongSupplier nanoClock;
+  private final Set<Share> waitingShares = new LinkedHashSet<>();
 
   /** The permits that are reserved for woken consumers, the oldest offer first. */
   private final Deque<Offer> offers = new ArrayDeque<>();
 
   /** Permits that are neither held nor offered. */
-  private int free;
+  private int freePermits;
 
-  private record Offer(Share to, long until) {}
+  private record Offer(Share recipient, long deadlineNanos) {}
 
-  public SharedConcurrency(int calls, LongSupplier nanos) {
-    this.free = calls;
-    this.nanos = nanos;
+  public SharedConcurrency(int calls, LongSupplier nanoClock) {
+    this.freePermits = calls;
+    this.nanoClock = nanoClock;
   }
 
   /**
@@ -41,81 +41,85 @@ public final class SharedConcurrency {
    *
    * @param wake called under a lock, so it must only schedule the consumer's next request
    */
-  public Share join(Runnable wake) {
+  public Share addConsumer(Runnable wake) {
     return new Share(wake);
   }
 
-  private void passOn(long now) {
-    Iterator<Share> first = waiting.iterator();
+  private void offerPermitToNextWaiter(long now) {
+    Iterator<Share> first = waitingShares.iterator();
     if (!first.hasNext()) {
-      free++;
+      freePermits++;
       return;
     }
     Share next = first.next();
     first.remove();
-    offers.add(new Offer(next, now + OFFERED_FOR.toNanos()));
-    next.offered++;
-    next.wake.run();
+    offers.add(new Offer(next, now + OFFER_TIMEOUT.toNanos()));
+    next.offeredPermits++;
+    next.wakeConsumer.run();
   }
 
   private void expireOffers(long now) {
-    while (!offers.isEmpty() && now - offers.element().until >= 0) {
-      offers.remove().to.offered--;
-      passOn(now);
+    while (!offers.isEmpty() && now - offers.element().deadlineNanos >= 0) {
+      offers.remove().recipient.offeredPermits--;
+      offerPermitToNextWaiter(now);
     }
   }
 
   /** One consumer's access to the shared permits. */
   public final class Share {
-    private final Runnable wake;
-    private int offered;
-    private int held;
+    private final Runnable wakeConsumer;
+    private int offeredPermits;
+    private int heldPermits;
 
-    private Share(Runnable wake) {
-      this.wake = wake;
+    private Share(Runnable wakeConsumer) {
+      this.wakeConsumer = wakeConsumer;
     }
 
     /** How many calls this consumer could start now. */
-    public int available() {
+    public int availablePermits() {
       synchronized (SharedConcurrency.this) {
-        expireOffers(nanos.getAsLong());
-        return offered + free;
+        expireOffers(nanoClock.getAsLong());
+        return offeredPermits + freePermits;
       }
     }
 
-    /** Takes a permit; if there is none, returns false and {@linkplain #await awaits} one. */
-    public boolean take() {
+    /**
+     * Takes a permit; if there is none, returns false and {@linkplain #requestPermit awaits} one.
+     */
+    public boolean tryAcquire() {
       synchronized (SharedConcurrency.this) {
-        if (offered == 0 && available() == 0) {
-          waiting.add(this);
+        if (offeredPermits == 0 && availablePermits() == 0) {
+          waitingShares.add(this);
           return false;
         }
-        if (offered > 0) {
+        if (offeredPermits > 0) {
           takeOffer();
         } else {
-          free--;
+          freePermits--;
         }
-        held++;
+        heldPermits++;
         return true;
       }
     }
 
     private void takeOffer() {
-      offers.remove(offers.stream().filter(offer -> offer.to == this).findFirst().orElseThrow());
-      offered--;
+      offers.remove(
+          offers.stream().filter(offer -> offer.recipient == this).findFirst().orElseThrow());
+      offeredPermits--;
     }
 
     /**
      * Asks that the consumer be woken when a further permit is available.
      *
-     * @param counted how many of the {@link #available} permits the consumer is about to take
+     * @param counted how many of the {@link #availablePermits} permits the consumer is about to
+     *     take
      */
-    public void await(int counted) {
+    public void requestPermit(int counted) {
       synchronized (SharedConcurrency.this) {
-        if (offered + free > counted) {
-          wake.run();
+        if (offeredPermits + freePermits > counted) {
+          wakeConsumer.run();
         } else {
-          waiting.add(this);
+          waitingShares.add(this);
         }
       }
     }
@@ -123,18 +127,18 @@ public final class SharedConcurrency {
     /** Returns a permit. */
     public void release() {
       synchronized (SharedConcurrency.this) {
-        if (held > 0) {
-          held--;
-          passOn(nanos.getAsLong());
+        if (heldPermits > 0) {
+          heldPermits--;
+          offerPermitToNextWaiter(nanoClock.getAsLong());
         }
       }
     }
 
     /** The consumer has stopped: returns the permits of the calls that it has abandoned. */
-    public void leave() {
+    public void releaseAllAndLeave() {
       synchronized (SharedConcurrency.this) {
-        waiting.remove(this);
-        while (held > 0) {
+        waitingShares.remove(this);
+        while (heldPermits > 0) {
           release();
         }
       }

@@ -4,7 +4,7 @@ package io.bowline.engine;
 /** A name that is stored as a primary key: short, and the same in every character set. */
 public final class ShortName {
   /** The maximum length: 64 characters. */
-  public static final int LONGEST = 64;
+  public static final int MAX_LENGTH = 64;
 
   private ShortName() {}
 
@@ -13,15 +13,15 @@ public final class ShortName {
    *
    * @throws IllegalArgumentException if it is invalid
    */
-  public static String checked(String what, String name) {
+  public static String requireValid(String what, String name) {
     if (name.isEmpty()
-        || name.length() > LONGEST
+        || name.length() > MAX_LENGTH
         || !name.chars().allMatch(letter -> letter > ' ' && letter < 127)) {
       throw new IllegalArgumentException(
           "The name of "
               + what
               + " has from 1 to "
-              + LONGEST
+              + MAX_LENGTH
               + " printable ASCII characters without spaces, but it was '"
               + name
               + "'");

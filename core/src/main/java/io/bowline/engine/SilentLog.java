@@ -7,12 +7,12 @@ import org.slf4j.helpers.NOPLoggerFactory;
 
 /** Warns once, through the JVM's own log, that there is no SLF4J provider. */
 public final class SilentLog {
-  private static final AtomicBoolean SAID = new AtomicBoolean();
+  private static final AtomicBoolean WARNED = new AtomicBoolean();
 
   private SilentLog() {}
 
   public static void warnOnce(ILoggerFactory factory) {
-    if (factory instanceof NOPLoggerFactory && !SAID.getAndSet(true)) {
+    if (factory instanceof NOPLoggerFactory && !WARNED.getAndSet(true)) {
       System.getLogger("io.bowline")
           .log(
               System.Logger.Level.WARNING,

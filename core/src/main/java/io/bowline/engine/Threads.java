@@ -22,33 +22,33 @@ import org.slf4j.LoggerFactory;
 /** Creates daemon threads, which do not keep the process alive, and waits. */
 public final class Threads {
   private static final Logger log = LoggerFactory.getLogger(Threads.class);
-  private static final OncePerMinute FAILURES = new OncePerMinute();
+  private static final OncePerMinute FAILURE_LOG_LIMITER = new OncePerMinute();
 
   private Threads() {}
 
   /** A daemon thread that is not started yet, and that no {@link TracingAgent} traces. */
-  public static Thread daemon(String name, Runnable task) {
+  public static Thread newDaemon(String name, Runnable task) {
     Thread thread = new Thread(TracingAgent.suppressed(task), name);
     thread.setDaemon(true);
     return thread;
   }
 
   /** Creates daemon threads that all have this name. */
-  public static ThreadFactory daemons(String name) {
-    return task -> daemon(name, task);
+  public static ThreadFactory daemonFactory(String name) {
+    return task -> newDaemon(name, task);
   }
 
   /** A pool of at most this many daemon threads, each of which ends after this idle time. */
-  public static ExecutorService pool(String name, int threads, Duration idle) {
+  public static ExecutorService newPool(String name, int threads, Duration idle) {
     ThreadPoolExecutor pool =
-        Machine.REAL.pool(threads, daemons(name), new ThreadPoolExecutor.AbortPolicy());
+        Machine.REAL.pool(threads, daemonFactory(name), new ThreadPoolExecutor.AbortPolicy());
     pool.setKeepAliveTime(idle.toNanos(), TimeUnit.NANOSECONDS);
     return pool;
   }
 
   /** A timer with at most this many daemon threads, each of which ends after this idle time. */
-  public static ScheduledExecutorService timer(String name, int threads, Duration idle) {
-    var timer = (ScheduledThreadPoolExecutor) Machine.REAL.timer(daemons(name), false);
+  public static ScheduledExecutorService newTimer(String name, int threads, Duration idle) {
+    var timer = (ScheduledThreadPoolExecutor) Machine.REAL.timer(daemonFactory(name), false);
     timer.setCorePoolSize(threads);
     timer.setKeepAliveTime(idle.toNanos(), TimeUnit.NANOSECONDS);
     return timer;
@@ -80,7 +80,7 @@ public final class Threads {
   private static void logFailure(Throwable failure) {
     try {
       String thread = Thread.currentThread().getName();
-      if (FAILURES.allows(thread + failure.getClass().getName())) {
+      if (FAILURE_LOG_LIMITER.allows(thread + failure.getClass().getName())) {
         log.error(
             "A periodic task of thread {} failed, and will run again. Logged at most once a minute",
             thread,
@@ -93,12 +93,12 @@ public final class Threads {
 
   /** Runs a task on a new daemon thread, as soon as one can be started. */
   public static void runInBackground(String name, Runnable task) {
-    pool(name, 1, Duration.ofMillis(1)).execute(task);
+    newPool(name, 1, Duration.ofMillis(1)).execute(task);
   }
 
   /** Runs a task on a new daemon thread, and throws if none can be started. */
   public static Thread start(String name, Runnable task) {
-    Thread thread = daemon(name, task);
+    Thread thread = newDaemon(name, task);
     thread.start();
     return thread;
   }
@@ -110,7 +110,7 @@ public final class Threads {
    * @return its result; empty if it has none within this time, or has thrown, which is logged
    */
   public static <T> Optional<T> checkWithin(
-      String name, Duration longest, Callable<Optional<T>> check) {
+      String name, Duration timeout, Callable<Optional<T>> check) {
     CompletableFuture<Optional<T>> result = new CompletableFuture<>();
     Runnable task =
         () -> {
@@ -120,7 +120,7 @@ public final class Threads {
             log.debug("{} has no result", name, failure);
           }
         };
-    join(start(name, task), longest);
+    join(start(name, task), timeout);
     return result.getNow(Optional.empty());
   }
 
@@ -130,9 +130,9 @@ public final class Threads {
   }
 
   /** Whether the thread ends within this time. An interrupt ends the wait, and stays set. */
-  public static boolean join(Thread thread, Duration longest) {
+  public static boolean join(Thread thread, Duration timeout) {
     try {
-      thread.join(Math.max(1, longest.toMillis()));
+      thread.join(Math.max(1, timeout.toMillis()));
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }

@@ -9,14 +9,14 @@ import java.util.Map;
  * The topics that fill an outbox, and the room that is left for scheduled messages of the others.
  *
  * @param topics the topics whose scheduled messages are not released
- * @param room how many messages of other topics may be released
+ * @param releasableCount how many messages of other topics may be released
  */
-public record TopicBacklogs(List<String> topics, int room) {
+public record TopicBacklogs(List<String> topics, int releasableCount) {
   /** The maximum number of topics that are excluded from a release, since the query names each. */
-  private static final int MOST_TOPICS = 500;
+  private static final int MAX_TOPICS = 500;
 
   /** Releases of other topics fill an outbox up to three quarters of its limit. */
-  public static long ceiling(long maxPending) {
+  public static long releaseCeiling(long maxPending) {
     return maxPending * 3 / 4;
   }
 
@@ -25,7 +25,7 @@ public record TopicBacklogs(List<String> topics, int room) {
    *
    * @param waiting the number of messages by topic, except those of parked keys
    * @param share how many messages of the other topics may wait
-   * @param free how many more messages fit below the {@link #ceiling}
+   * @param free how many more messages fit below the {@link #releaseCeiling}
    */
   public static TopicBacklogs of(Map<String, Long> waiting, long share, long free) {
     List<Map.Entry<String, Long>> largestFirst = new ArrayList<>(waiting.entrySet());
@@ -33,7 +33,7 @@ public record TopicBacklogs(List<String> topics, int room) {
     long others = waiting.values().stream().mapToLong(Long::longValue).sum();
     List<String> topics = new ArrayList<>();
     for (Map.Entry<String, Long> topic : largestFirst) {
-      if (others * 2 < share || topics.size() == MOST_TOPICS) {
+      if (others * 2 < share || topics.size() == MAX_TOPICS) {
         break;
       }
       topics.add(topic.getKey());

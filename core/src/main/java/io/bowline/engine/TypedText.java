@@ -9,38 +9,42 @@ import java.util.regex.Pattern;
 
 /** Removes what editors, shells and {@code .env} files leave around a setting. Pure. */
 public final class TypedText {
-  private static final String OPENING = "\"'`“‘";
-  private static final String CLOSING = "\"'`”’";
+  private static final String OPENING_QUOTES = "\"'`“‘";
+  private static final String CLOSING_QUOTES = "\"'`”’";
   private static final Pattern SCHEME = Pattern.compile("(?i)jdbc:\\w+:|[\\w+.-]+://");
 
   private TypedText() {}
 
   /** A value without surrounding blanks, byte order marks and one pair of quotes. */
-  public static String value(String typed) {
-    String text = stripped(typed);
-    int quote = text.length() < 2 ? -1 : OPENING.indexOf(text.charAt(0));
-    return quote >= 0 && text.charAt(text.length() - 1) == CLOSING.charAt(quote)
-        ? stripped(text.substring(1, text.length() - 1))
+  public static String cleanValue(String typed) {
+    String text = stripInvisible(typed);
+    int quote = text.length() < 2 ? -1 : OPENING_QUOTES.indexOf(text.charAt(0));
+    return quote >= 0 && text.charAt(text.length() - 1) == CLOSING_QUOTES.charAt(quote)
+        ? stripInvisible(text.substring(1, text.length() - 1))
         : text;
   }
 
-  /** The {@link #value} of each setting, except of passwords, in which every character counts. */
-  public static Map<String, String> values(Map<String, String> settings) {
+  /**
+   * The {@link #cleanValue} of each setting, except of passwords, in which every character counts.
+   */
+  public static Map<String, String> cleanValues(Map<String, String> settings) {
     Map<String, String> values = new HashMap<>(settings);
-    values.replaceAll((name, typed) -> name.endsWith("password") ? typed : value(typed));
+    values.replaceAll((name, typed) -> name.endsWith("password") ? typed : cleanValue(typed));
     return values;
   }
 
-  /** The {@link #value} of an address of a broker or a store, with its scheme in lower case. */
-  public static String address(String typed) {
-    String text = value(typed);
+  /**
+   * The {@link #cleanValue} of an address of a broker or a store, with its scheme in lower case.
+   */
+  public static String cleanAddress(String typed) {
+    String text = cleanValue(typed);
     Matcher scheme = SCHEME.matcher(text);
     return scheme.lookingAt()
         ? scheme.group().toLowerCase(Locale.ROOT) + text.substring(scheme.end())
         : text;
   }
 
-  private static String stripped(String text) {
+  private static String stripInvisible(String text) {
     int start = 0;
     int end = text.length();
     while (start < end && isInvisible(text.charAt(start))) {

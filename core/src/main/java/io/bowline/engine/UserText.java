@@ -8,35 +8,35 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes text from users and messages safe for a line of a log or an error. Pure. */
 public final class UserText {
-  private static final int MOST_LISTED = 10;
+  private static final int MAX_LISTED_ITEMS = 10;
 
   private UserText() {}
 
   /**
-   * The first ten items in brackets, {@linkplain #escaped escaped}, and the number of the others.
+   * The first ten items in brackets, {@linkplain #escape escaped}, and the number of the others.
    */
-  public static String listed(List<?> items) {
-    int more = items.size() - MOST_LISTED;
+  public static String formatList(List<?> items) {
+    int more = items.size() - MAX_LISTED_ITEMS;
     return items.stream()
-        .limit(MOST_LISTED)
-        .map(UserText::escaped)
+        .limit(MAX_LISTED_ITEMS)
+        .map(UserText::escape)
         .collect(Collectors.joining(", ", "[", more > 0 ? " and " + more + " more]" : "]"));
   }
 
   /**
-   * Cuts a text, marks the cut with an ellipsis, and {@linkplain #escaped escapes} control
+   * Cuts a text, marks the cut with an ellipsis, and {@linkplain #escape escapes} control
    * characters.
    *
    * @param maxLength how many code points are kept
    */
-  public static String shown(String text, int maxLength) {
+  public static String truncateAndEscape(String text, int maxLength) {
     return text.codePointCount(0, text.length()) > maxLength
-        ? escaped(text.substring(0, text.offsetByCodePoints(0, maxLength))) + "…"
-        : escaped(text);
+        ? escape(text.substring(0, text.offsetByCodePoints(0, maxLength))) + "…"
+        : escape(text);
   }
 
   /** Writes control characters like {@code \x0a}, and null as {@code null}. */
-  public static String escaped(@Nullable Object value) {
+  public static String escape(@Nullable Object value) {
     String text = String.valueOf(value);
     StringBuilder shown = new StringBuilder(text.length());
     for (int i = 0; i < text.length(); i++) {

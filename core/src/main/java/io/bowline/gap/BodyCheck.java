@@ -14,7 +14,7 @@ import io.bowline.message.engine.Digest;
 @Internal
 public final class BodyCheck {
   private final Digest digest;
-  private long lastTopic = Stamp.NO_DIGEST;
+  private long lastDigestDifference = Stamp.NO_DIGEST;
 
   /**
    * The result of a check.
@@ -51,8 +51,8 @@ public final class BodyCheck {
     // Two changed bodies differ from their digests in different ways, but two messages from the
     // same other topic differ in the same way.
     long topic = seen ^ stamp.digest();
-    boolean same = topic == lastTopic;
-    lastTopic = topic;
+    boolean same = topic == lastDigestDifference;
+    lastDigestDifference = topic;
     return same ? Finding.OTHER_TOPIC : Finding.CHANGED;
   }
 }

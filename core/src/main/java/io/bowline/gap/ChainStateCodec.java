@@ -25,60 +25,61 @@ public final class ChainStateCodec {
    */
   static final int VERSION = 1;
 
-  private static final int NAME = 1;
-  private static final int EXTENT = 2;
-  private static final int WINDOW = 3;
-  private static final int HOLES = 4;
-  private static final int EXPLAINED = 5;
-  private static final int MISSING = 6;
-  private static final int SET_ASIDE = 7;
-  private static final int DUPLICATES = 8;
+  private static final int NAME_PART = 1;
+  private static final int EXTENT_PART = 2;
+  private static final int WINDOW_PART = 3;
+  private static final int HOLES_PART = 4;
+  private static final int EXPLAINED_PART = 5;
+  private static final int MISSING_PART = 6;
+  private static final int SET_ASIDE_PART = 7;
+  private static final int DUPLICATES_PART = 8;
 
-  private static final int FIRM = 1;
+  private static final int FIRM_FLAG = 1;
 
-  private static final int PROMISED = 1;
-  private static final int REPORTED = 2;
+  private static final int PROMISED_FLAG = 1;
+  private static final int REPORTED_FLAG = 2;
 
   private ChainStateCodec() {}
 
   /** Converts a state to bytes. */
   public static byte[] write(ChainState state) {
     ByteWriter out = new ByteWriter();
-    out.raw(VERSION);
-    out.part(NAME, part -> writeName(part, state));
-    out.part(EXTENT, part -> writeExtent(part, state.extent()));
-    out.part(WINDOW, part -> state.window().forEach(part::number));
-    out.part(HOLES, part -> part.ranges(state.holes()));
-    out.part(EXPLAINED, part -> part.ranges(state.explained()));
-    out.part(MISSING, part -> state.missing().forEach(absent -> writeAbsent(part, absent)));
-    out.part(SET_ASIDE, part -> part.ranges(state.counts().setAside()));
+    out.writeByte(VERSION);
+    out.writePart(NAME_PART, part -> writeName(part, state));
+    out.writePart(EXTENT_PART, part -> writeExtent(part, state.extent()));
+    out.writePart(WINDOW_PART, part -> state.window().forEach(part::writeVarLong));
+    out.writePart(HOLES_PART, part -> part.writeRanges(state.holes()));
+    out.writePart(EXPLAINED_PART, part -> part.writeRanges(state.explained()));
+    out.writePart(
+        MISSING_PART, part -> state.missing().forEach(absent -> writeAbsent(part, absent)));
+    out.writePart(SET_ASIDE_PART, part -> part.writeRanges(state.counts().setAside()));
     if (state.counts().duplicates() != 0) {
-      out.part(DUPLICATES, part -> part.number(state.counts().duplicates()));
+      out.writePart(DUPLICATES_PART, part -> part.writeVarLong(state.counts().duplicates()));
     }
-    return out.bytes();
+    return out.toByteArray();
   }
 
   private static void writeName(ByteWriter out, ChainState state) {
-    out.text(state.source());
-    out.number(state.epoch());
+    out.writeText(state.source());
+    out.writeVarLong(state.epoch());
   }
 
   private static void writeExtent(ByteWriter out, Extent extent) {
-    out.number(extent.base());
-    out.number(extent.watermark());
-    out.number(extent.firm() ? FIRM : 0);
+    out.writeVarLong(extent.base());
+    out.writeVarLong(extent.watermark());
+    out.writeVarLong(extent.firm() ? FIRM_FLAG : 0);
   }
 
   private static void writeAbsent(ByteWriter out, Absent absent) {
-    out.number(absent.from());
-    out.number(absent.to() - absent.from());
-    out.number(absent.since());
-    out.number((absent.promised() ? PROMISED : 0) | (absent.told() ? REPORTED : 0));
-    out.number(absent.keys().size());
+    out.writeVarLong(absent.from());
+    out.writeVarLong(absent.to() - absent.from());
+    out.writeVarLong(absent.since());
+    out.writeVarLong((absent.promised() ? PROMISED_FLAG : 0) | (absent.told() ? REPORTED_FLAG : 0));
+    out.writeVarLong(absent.keys().size());
     for (KeyNumbers key : absent.keys()) {
-      out.text(key.key());
-      out.number(key.from());
-      out.number(key.to() - key.from());
+      out.writeText(key.key());
+      out.writeVarLong(key.from());
+      out.writeVarLong(key.to() - key.from());
     }
   }
 
@@ -90,7 +91,7 @@ public final class ChainStateCodec {
    */
   public static ChainState read(byte[] bytes) {
     try {
-      return new Fields(new ByteReader(bytes)).state();
+      return new Fields(new ByteReader(bytes)).toChainState();
     } catch (IllegalArgumentException damaged) {
       throw new IllegalArgumentException(
           "The state of a chain cannot be read from "
@@ -114,13 +115,13 @@ public final class ChainStateCodec {
     private long duplicates;
 
     Fields(ByteReader in) {
-      int version = in.raw();
+      int version = in.readByte();
       if (version != VERSION) {
         throw new IllegalArgumentException(
             "version " + version + ", but this Bowline knows " + VERSION + " only");
       }
       while (!in.atEnd()) {
-        take(in.number(), in.part());
+        readPart(in.readVarLong(), in.readPart());
       }
       if (source.isEmpty()) {
         throw new IllegalArgumentException("it has no source");
@@ -132,49 +133,52 @@ public final class ChainStateCodec {
       }
     }
 
-    private void take(long name, ByteReader part) {
+    private void readPart(long name, ByteReader part) {
       switch ((int) Math.min(name, Integer.MAX_VALUE)) {
-        case NAME -> {
-          source = part.text();
-          epoch = part.number();
+        case NAME_PART -> {
+          source = part.readText();
+          epoch = part.readVarLong();
         }
-        case EXTENT -> extent = new Extent(part.number(), part.number(), part.number() == FIRM);
-        case WINDOW -> {
+        case EXTENT_PART ->
+            extent =
+                new Extent(part.readVarLong(), part.readVarLong(), part.readVarLong() == FIRM_FLAG);
+        case WINDOW_PART -> {
           while (!part.atEnd()) {
-            window.add(part.number());
+            window.add(part.readVarLong());
           }
         }
-        case HOLES -> holes = part.ranges();
-        case EXPLAINED -> explained = part.ranges();
-        case MISSING -> {
+        case HOLES_PART -> holes = part.readRanges();
+        case EXPLAINED_PART -> explained = part.readRanges();
+        case MISSING_PART -> {
           while (!part.atEnd()) {
-            missing.add(absent(part));
+            missing.add(readAbsent(part));
           }
         }
-        case SET_ASIDE -> setAside = part.ranges();
-        case DUPLICATES -> duplicates = part.number();
+        case SET_ASIDE_PART -> setAside = part.readRanges();
+        case DUPLICATES_PART -> duplicates = part.readVarLong();
         default -> {} // skips a part that a later version has added
       }
     }
 
-    private static Absent absent(ByteReader in) {
-      long from = in.number();
-      long to = from + in.number();
+    private static Absent readAbsent(ByteReader in) {
+      long from = in.readVarLong();
+      long to = from + in.readVarLong();
       if (to < from) {
         throw new IllegalArgumentException("missing numbers go from " + from + " down to " + to);
       }
-      long since = in.number();
-      long marks = in.number();
+      long since = in.readVarLong();
+      long marks = in.readVarLong();
       List<KeyNumbers> keys = new ArrayList<>();
-      for (long left = in.number(); left > 0; left--) {
-        String key = in.text();
-        long first = in.number();
-        keys.add(new KeyNumbers(key, first, first + in.number()));
+      for (long left = in.readVarLong(); left > 0; left--) {
+        String key = in.readText();
+        long first = in.readVarLong();
+        keys.add(new KeyNumbers(key, first, first + in.readVarLong()));
       }
-      return new Absent(from, to, since, (marks & PROMISED) != 0, (marks & REPORTED) != 0, keys);
+      return new Absent(
+          from, to, since, (marks & PROMISED_FLAG) != 0, (marks & REPORTED_FLAG) != 0, keys);
     }
 
-    ChainState state() {
+    ChainState toChainState() {
       Counts counts = new Counts(setAside, duplicates);
       return new ChainState(source, epoch, extent, window, holes, explained, missing, counts);
     }

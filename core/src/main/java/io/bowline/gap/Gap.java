@@ -34,7 +34,7 @@ public record Gap(
   /** The most keys that a gap names. */
   public static final int MAX_KEYS = 16;
 
-  private static final String BROKER = "broker:";
+  private static final String BROKER_SOURCE_PREFIX = "broker:";
 
   /** Makes the list unmodifiable. */
   public Gap {
@@ -62,7 +62,7 @@ public record Gap(
   public record KeyNumbers(String key, long from, long to) {
     @Override
     public String toString() {
-      return (key.isEmpty() ? "" : UserText.escaped(key) + ":") + range(from, to);
+      return (key.isEmpty() ? "" : UserText.escape(key) + ":") + formatRange(from, to);
     }
   }
 
@@ -102,13 +102,13 @@ public record Gap(
 
     /** The {@linkplain Gap#source() source} of gaps with this cause. */
     public String source() {
-      return BROKER + name().toLowerCase(Locale.ROOT).replace('_', '-');
+      return BROKER_SOURCE_PREFIX + name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }
 
   /** Why the messages are missing, if the broker has revealed that. */
   public Cause cause() {
-    if (chain.source.startsWith(BROKER)) {
+    if (chain.source.startsWith(BROKER_SOURCE_PREFIX)) {
       for (Cause cause : Cause.values()) {
         if (cause.source().equals(chain.source)) {
           return cause;
@@ -167,19 +167,19 @@ public record Gap(
         + ", group="
         + chain.group
         + ", source="
-        + UserText.escaped(chain.source)
+        + UserText.escape(chain.source)
         + ", epoch="
         + Long.toHexString(chain.epoch)
         + ", lane="
         + chain.lane
-        + (from == 0 ? "" : ", missing=" + range(from, to))
+        + (from == 0 ? "" : ", missing=" + formatRange(from, to))
         + (keys.isEmpty() ? "" : named)
         + ", since="
         + since
         + "]";
   }
 
-  private static String range(long from, long to) {
+  private static String formatRange(long from, long to) {
     return to == from ? "" + from : from + ".." + to;
   }
 }

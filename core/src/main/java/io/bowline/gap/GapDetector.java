@@ -28,59 +28,59 @@ public final class GapDetector {
   }
 
   public void marked(int lane, Watermark mark, boolean again, long now) {
-    engine.marked(lane, mark, again, now);
+    engine.onWatermarkArrived(lane, mark, again, now);
   }
 
   public void arrivedEarlier(int lane, Received message, long now) {
-    engine.arrivedEarlier(lane, message, now);
+    engine.addEarlierArrival(lane, message, now);
   }
 
   public void expectNothing(long now) {
-    engine.expectNothing(now);
+    engine.discardSuspectedGaps(now);
   }
 
   public List<Gap> due(long now) {
-    return engine.due(now);
+    return engine.takeDueGaps(now);
   }
 
   public List<Silence> silent(long now) {
-    return engine.silent(now);
+    return engine.takeSilentProducers(now);
   }
 
   public List<Silence> silent(long now, IntPredicate lanes) {
-    return engine.silent(now, lanes);
+    return engine.takeSilentProducers(now, lanes);
   }
 
   public List<Gap> open() {
-    return engine.open();
+    return engine.openGaps();
   }
 
   public long changes() {
-    return engine.changes();
+    return engine.changeCount();
   }
 
   public boolean explain(Gap gap, Gap.State why) {
-    return engine.explain(gap, why);
+    return engine.closeGap(gap, why);
   }
 
   public void forget(Set<Integer> lanes) {
-    engine.forget(lanes);
+    engine.forgetLanes(lanes);
   }
 
   public void restore(int lane, List<ChainState> saved, long now) {
-    engine.restore(lane, saved, now);
+    engine.restoreLane(lane, saved, now);
   }
 
   public void restoreInTurn(int lane, List<ChainState> saved, long now) {
-    engine.restoreInTurn(lane, saved, now);
+    engine.restoreRotatingLane(lane, saved, now);
   }
 
   public void completed(int lane, Received message, boolean setAside) {
-    engine.completed(lane, message, setAside);
+    engine.markCompleted(lane, message, setAside);
   }
 
   public Map<Integer, List<ChainState>> takeChanged() {
-    return engine.takeChanged();
+    return engine.takeChangedStates();
   }
 
   public boolean isCompleted(int lane, Received message) {
@@ -88,6 +88,6 @@ public final class GapDetector {
   }
 
   public Sight arrived(int lane, Received message, boolean again, long now) {
-    return Sight.valueOf(engine.arrived(lane, message, again, now).name());
+    return Sight.valueOf(engine.onMessageArrived(lane, message, again, now).name());
   }
 }

@@ -134,7 +134,7 @@ public interface GapStore {
    * @throws RuntimeException if that is not possible now
    */
   default List<Gap> gaps(String topic, String group) {
-    return StoredGaps.open(this, topic, group);
+    return StoredGaps.readOpenGaps(this, topic, group);
   }
 
   /**
@@ -148,8 +148,8 @@ public interface GapStore {
    * @throws RuntimeException if that is not possible now
    */
   default boolean dismiss(Gap gap, String who, String reason) {
-    Names.required("name", who);
-    Names.required("reason", reason);
+    Names.requireNonBlank("name", who);
+    Names.requireNonBlank("reason", reason);
     boolean dismissed = StoredGaps.dismiss(this, gap);
     if (dismissed) {
       ChangeLog.record(who, Clock.systemUTC().instant(), "dismissed " + gap + ": " + reason);

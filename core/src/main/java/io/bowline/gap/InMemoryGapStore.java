@@ -19,7 +19,7 @@ import java.util.Set;
  */
 public final class InMemoryGapStore implements GapStore {
   /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
-  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CLOSED;
+  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
 
   private final Map<GroupLane, Kept> lanes = new HashMap<>();
 
@@ -27,13 +27,13 @@ public final class InMemoryGapStore implements GapStore {
 
   private static final class Kept {
     final Map<ChainId, ChainState> chains = new LinkedHashMap<>();
-    final Set<ChainId> open = new HashSet<>();
-    long claim;
+    final Set<ChainId> chainsWithGaps = new HashSet<>();
+    long latestClaimNumber;
 
-    void trim() {
+    void removeOldChains() {
       List<ChainState> newestFirst = new ArrayList<>(chains.values());
       Collections.reverse(newestFirst);
-      chains.values().removeIf(ChainRetention.surplus(newestFirst)::contains);
+      chains.values().removeIf(ChainRetention.chainsToRemove(newestFirst)::contains);
     }
   }
 
@@ -43,17 +43,19 @@ public final class InMemoryGapStore implements GapStore {
   @Override
   public synchronized Claim claim(GroupLane lane) {
     Kept kept = lanes.computeIfAbsent(lane, fresh -> new Kept());
-    kept.trim();
-    return new Claim(lane, ++kept.claim, List.copyOf(kept.chains.values()));
+    kept.removeOldChains();
+    return new Claim(lane, ++kept.latestClaimNumber, List.copyOf(kept.chains.values()));
   }
 
   @Override
   public synchronized Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
     Kept kept = lanes.computeIfAbsent(lane, fresh -> new Kept());
-    Set<ChainId> ids = new HashSet<>(kept.open);
+    Set<ChainId> ids = new HashSet<>(kept.chainsWithGaps);
     wanted.forEach(chain -> ids.add(new ChainId(chain.source(), chain.epoch())));
     return new Claim(
-        lane, ++kept.claim, ids.stream().map(kept.chains::get).filter(Objects::nonNull).toList());
+        lane,
+        ++kept.latestClaimNumber,
+        ids.stream().map(kept.chains::get).filter(Objects::nonNull).toList());
   }
 
   @Override
@@ -65,8 +67,8 @@ public final class InMemoryGapStore implements GapStore {
   @Override
   public synchronized void trim(Claim claim) {
     Kept kept = lanes.get(claim.lane());
-    if (kept != null && kept.claim == claim.number()) {
-      kept.trim();
+    if (kept != null && kept.latestClaimNumber == claim.number()) {
+      kept.removeOldChains();
     }
   }
 
@@ -85,17 +87,17 @@ public final class InMemoryGapStore implements GapStore {
   @Override
   public synchronized boolean save(Claim claim, List<ChainState> changed) {
     Kept kept = lanes.get(claim.lane());
-    if (kept == null || kept.claim != claim.number()) {
+    if (kept == null || kept.latestClaimNumber != claim.number()) {
       return false;
     }
     for (ChainState chain : changed) {
       ChainId id = new ChainId(chain.source(), chain.epoch());
       kept.chains.remove(id); // so that the chain moves to the end of the order
       kept.chains.put(id, chain);
-      if (ChainRetention.isOpen(chain)) {
-        kept.open.add(id);
+      if (ChainRetention.hasMissingNumbers(chain)) {
+        kept.chainsWithGaps.add(id);
       } else {
-        kept.open.remove(id);
+        kept.chainsWithGaps.remove(id);
       }
     }
     return true;

@@ -34,11 +34,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class BlockIds implements MessageIds {
   private static final Logger log = LoggerFactory.getLogger(BlockIds.class);
-  private static final AtomicReferenceFieldUpdater<BlockIds, Block> CURRENT =
+  private static final AtomicReferenceFieldUpdater<BlockIds, Block> CURRENT_BLOCK_UPDATER =
       AtomicReferenceFieldUpdater.newUpdater(BlockIds.class, Block.class, "current");
 
   /** The pause after a failure of the store: 100 ms. */
-  private static final long BREATH = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final IdBlocks store;
   private final String prefix;
@@ -46,37 +46,39 @@ public final class BlockIds implements MessageIds {
   private final Duration maxWait;
   private final ExecutorService fetcher =
       Machine.REAL.pool(
-          1, Threads.daemons("bowline-id-blocks"), new ThreadPoolExecutor.DiscardPolicy());
+          1, Threads.daemonFactory("bowline-id-blocks"), new ThreadPoolExecutor.DiscardPolicy());
   private volatile Block current = new Block(1, 0);
-  private volatile boolean failing;
+  private volatile boolean storeIsFailing;
 
   /** A block of reserved numbers, and the reservation of the block that follows it. */
   private static final class Block {
-    final AtomicLong next;
-    final long end;
-    final long half;
-    final AtomicReference<@Nullable Fetch> following = new AtomicReference<>();
+    final AtomicLong nextNumber;
+    final long endExclusive;
+    final long prefetchAtNumber;
+    final AtomicReference<@Nullable Fetch> nextBlockFetch = new AtomicReference<>();
 
     Block(long first, int count) {
-      next = new AtomicLong(first);
-      end = first + count;
-      half = first + count / 2;
+      nextNumber = new AtomicLong(first);
+      endExclusive = first + count;
+      prefetchAtNumber = first + count / 2;
     }
   }
 
   /** A reservation, in progress or completed. */
   private static final class Fetch extends CompletableFuture<Block> {
-    private volatile boolean forGood;
-    private volatile long failedAt;
+    private volatile boolean failedPermanently;
+    private volatile long failedAtNanos;
 
-    void failed(Throwable failure, boolean lasting) {
-      forGood = lasting;
-      failedAt = System.nanoTime();
+    void recordFailure(Throwable failure, boolean lasting) {
+      failedPermanently = lasting;
+      failedAtNanos = System.nanoTime();
       completeExceptionally(failure);
     }
 
     boolean mayBeRepeated() {
-      return isCompletedExceptionally() && !forGood && System.nanoTime() - failedAt > BREATH;
+      return isCompletedExceptionally()
+          && !failedPermanently
+          && System.nanoTime() - failedAtNanos > RETRY_DELAY_NANOS;
     }
   }
 
@@ -92,8 +94,8 @@ public final class BlockIds implements MessageIds {
     return new BlockIdsBuilder(store);
   }
 
-  BlockIds begin() {
-    current = following(current, maxWait);
+  BlockIds reserveFirstBlock() {
+    current = awaitNextBlock(current, maxWait);
     return this;
   }
 
@@ -105,94 +107,94 @@ public final class BlockIds implements MessageIds {
   @Override
   public String next(Duration longest) {
     Block block = current;
-    long number = block.next.getAndIncrement();
-    if (number >= block.end) {
-      number = drawPatiently(longest.compareTo(maxWait) < 0 ? longest : maxWait);
-    } else if (number >= block.half) {
-      fetching(block).isDone();
+    long number = block.nextNumber.getAndIncrement();
+    if (number >= block.endExclusive) {
+      number = awaitNextNumber(longest.compareTo(maxWait) < 0 ? longest : maxWait);
+    } else if (number >= block.prefetchAtNumber) {
+      getOrStartNextFetch(block).isDone();
     }
     return prefix + number;
   }
 
-  private long drawPatiently(Duration longest) {
+  private long awaitNextNumber(Duration longest) {
     long began = System.nanoTime();
     while (true) {
       Block used = current;
-      long number = used.next.getAndIncrement();
-      if (number < used.end) {
+      long number = used.nextNumber.getAndIncrement();
+      if (number < used.endExclusive) {
         return number;
       }
       Duration left = longest.minusNanos(System.nanoTime() - began);
-      CURRENT.compareAndSet(this, used, following(used, left));
+      CURRENT_BLOCK_UPDATER.compareAndSet(this, used, awaitNextBlock(used, left));
     }
   }
 
   /** The reservation of the next block; started if that has not happened yet, or failed before. */
-  private Fetch fetching(Block block) {
-    Fetch known = block.following.get();
+  private Fetch getOrStartNextFetch(Block block) {
+    Fetch known = block.nextBlockFetch.get();
     if (known != null && !known.mayBeRepeated()) {
       return known;
     }
     Fetch begun = new Fetch();
-    Fetch other = block.following.compareAndExchange(known, begun);
+    Fetch other = block.nextBlockFetch.compareAndExchange(known, begun);
     if (other != known && other != null) {
       return other;
     }
     try {
-      fetcher.execute(() -> fetch(block, begun));
+      fetcher.execute(() -> reserveBlock(block, begun));
     } catch (RuntimeException | Error noThread) {
-      begun.failed(noThread, false);
+      begun.recordFailure(noThread, false);
     }
     return begun;
   }
 
-  private void fetch(Block after, Fetch fetch) {
+  private void reserveBlock(Block after, Fetch fetch) {
     try {
       IdBlock reserved = store.reserve(blockSize);
-      if (reserved.first() < after.end) {
-        fetch.failed(wentBack(reserved, after), true);
+      if (reserved.first() < after.endExclusive) {
+        fetch.recordFailure(counterWentBackError(reserved, after), true);
         return;
       }
-      failing = false;
+      storeIsFailing = false;
       fetch.complete(new Block(reserved.first(), reserved.count()));
     } catch (RuntimeException | Error failure) {
-      if (!failing) {
-        failing = true;
+      if (!storeIsFailing) {
+        storeIsFailing = true;
         log.warn("Reserving {} numbers for ids failed; retrying", blockSize, failure);
       }
-      fetch.failed(failure, false);
+      fetch.recordFailure(failure, false);
     }
   }
 
-  private static IllegalStateException wentBack(IdBlock reserved, Block after) {
+  private static IllegalStateException counterWentBackError(IdBlock reserved, Block after) {
     IllegalStateException back =
         new IllegalStateException(
             "the counter went back: it returned "
                 + reserved.first()
                 + " after "
-                + (after.end - 1)
+                + (after.endExclusive - 1)
                 + ", so other processes may get duplicates too. Stop all processes that use it, set"
                 + " it above all used numbers, and restart them");
     log.error("No more ids are generated: {}", back.getMessage());
     return back;
   }
 
-  private Block following(Block block, Duration longest) {
+  private Block awaitNextBlock(Block block, Duration longest) {
     try {
-      return fetching(block).get(SteadyClock.nanos(longest), TimeUnit.NANOSECONDS);
+      return getOrStartNextFetch(block).get(SteadyClock.nanos(longest), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw unavailable("the thread was interrupted while it waited", interrupted);
+      throw idsUnavailableError("the thread was interrupted while it waited", interrupted);
     } catch (TimeoutException slow) {
-      throw unavailable(
+      throw idsUnavailableError(
           "the store did not answer in time: check the store, or reserve larger blocks", slow);
     } catch (ExecutionException failed) {
       Throwable cause = failed.getCause() == null ? failed : failed.getCause();
-      throw unavailable(cause.getMessage(), cause);
+      throw idsUnavailableError(cause.getMessage(), cause);
     }
   }
 
-  private IdsUnavailable unavailable(@Nullable String why, Throwable cause) {
+  private IdsUnavailable idsUnavailableError(@Nullable String why, Throwable cause) {
     return new IdsUnavailable(
         "Generating an id: the block is used up, and the next "
             + blockSize

@@ -25,7 +25,7 @@ public final class BlockIdsBuilder {
   /** The maximum length of {@link #prefix}: 64 characters. */
   public static final int LONGEST_PREFIX = 64;
 
-  private static final Duration LONGEST_WAIT = Duration.ofDays(1);
+  private static final Duration LONGEST_ALLOWED_WAIT = Duration.ofDays(1);
 
   final IdBlocks store;
   String prefix = "";
@@ -75,7 +75,7 @@ public final class BlockIdsBuilder {
    * @throws IllegalArgumentException if it is negative or longer than a day
    */
   public BlockIdsBuilder maxWait(Duration longest) {
-    if (longest.isNegative() || longest.compareTo(LONGEST_WAIT) > 0) {
+    if (longest.isNegative() || longest.compareTo(LONGEST_ALLOWED_WAIT) > 0) {
       throw new IllegalArgumentException(
           "The longest wait for an id is from 0 to a day, but it was " + longest);
     }
@@ -89,6 +89,6 @@ public final class BlockIdsBuilder {
    * @throws IdsUnavailable if that fails, or takes longer than {@link #maxWait}
    */
   public BlockIds open() {
-    return new BlockIds(this).begin();
+    return new BlockIds(this).reserveFirstBlock();
   }
 }

@@ -23,8 +23,8 @@ public final class SnowflakeBuilder {
   /** The default {@link #coolDown}: 30 s. */
   public static final Duration DEFAULT_COOL_DOWN = Duration.ofSeconds(30);
 
-  private static final Duration LEAST_LEASE = Duration.ofMillis(100);
-  private static final Duration LONGEST = Duration.ofDays(1);
+  private static final Duration MIN_LEASE = Duration.ofMillis(100);
+  private static final Duration MAX_DURATION = Duration.ofDays(1);
 
   private final @Nullable WorkerLeases store;
   private WorkerRange workers;
@@ -51,7 +51,7 @@ public final class SnowflakeBuilder {
    * @throws IllegalArgumentException if it is negative or longer than a day
    */
   public SnowflakeBuilder maxWait(Duration longest) {
-    this.maxWait = within("The longest wait for an id", Duration.ZERO, longest);
+    this.maxWait = requireInRange("The longest wait for an id", Duration.ZERO, longest);
     return this;
   }
 
@@ -65,7 +65,7 @@ public final class SnowflakeBuilder {
    */
   public SnowflakeBuilder lease(Duration length) {
     checkLeased("lease");
-    this.lease = within("A lease of a worker id", LEAST_LEASE, length);
+    this.lease = requireInRange("A lease of a worker id", MIN_LEASE, length);
     return this;
   }
 
@@ -79,7 +79,7 @@ public final class SnowflakeBuilder {
    */
   public SnowflakeBuilder coolDown(Duration length) {
     checkLeased("cool-down");
-    this.coolDown = within("A cool-down of a worker id", Duration.ZERO, length);
+    this.coolDown = requireInRange("A cool-down of a worker id", Duration.ZERO, length);
     return this;
   }
 
@@ -102,10 +102,10 @@ public final class SnowflakeBuilder {
     }
   }
 
-  private static Duration within(String what, Duration least, Duration length) {
-    if (length.compareTo(least) < 0 || length.compareTo(LONGEST) > 0) {
+  private static Duration requireInRange(String what, Duration least, Duration length) {
+    if (length.compareTo(least) < 0 || length.compareTo(MAX_DURATION) > 0) {
       throw new IllegalArgumentException(
-          what + " lasts from " + least + " to " + LONGEST + ", but it was " + length);
+          what + " lasts from " + least + " to " + MAX_DURATION + ", but it was " + length);
     }
     return length;
   }

@@ -36,27 +36,27 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   public static final Instant EPOCH = Instant.ofEpochMilli(SnowflakeBits.EPOCH_MILLIS);
 
   /** The number of worker ids: 1,024. */
-  public static final int WORKERS = SnowflakeBits.WORKERS;
+  public static final int WORKERS = SnowflakeBits.WORKER_ID_COUNT;
 
-  private static final long CLOSED = Long.MAX_VALUE;
-  private static final long NOT_NOW = -1;
+  private static final long CLOSED_TICK = Long.MAX_VALUE;
+  private static final long NO_ID_AVAILABLE = -1;
 
   /**
    * The pause between two checks of the clock: 1 ms, or 50 µs if only the next millisecond is
    * needed.
    */
-  private static final long PAUSE = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  private static final long SHORT_PAUSE = TimeUnit.MICROSECONDS.toNanos(50);
+  private static final long SHORT_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
   private final Worker worker;
-  private final IdClocks time;
+  private final IdClocks clocks;
   private final Duration maxWait;
-  private final AtomicLong lastTick = new AtomicLong(SnowflakeBits.NONE);
+  private final AtomicLong lastTick = new AtomicLong(SnowflakeBits.NO_TICK);
 
-  SnowflakeIds(Worker worker, IdClocks time, Duration maxWait) {
+  SnowflakeIds(Worker worker, IdClocks clocks, Duration maxWait) {
     this.worker = worker;
-    this.time = time;
+    this.clocks = clocks;
     this.maxWait = maxWait;
   }
 
@@ -83,7 +83,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
    * Snowflake id.
    */
   public static OptionalLong millis(String id) {
-    long number = number(id);
+    long number = parseId(id);
     return number < 0
         ? OptionalLong.empty()
         : OptionalLong.of(SnowflakeBits.millisOf(number) + SnowflakeBits.EPOCH_MILLIS);
@@ -91,11 +91,11 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
 
   /** The worker id in an id; empty if it is not a Snowflake id. */
   public static OptionalInt workerOf(String id) {
-    long number = number(id);
+    long number = parseId(id);
     return number < 0 ? OptionalInt.empty() : OptionalInt.of(SnowflakeBits.workerOf(number));
   }
 
-  private static long number(String id) {
+  private static long parseId(String id) {
     try {
       return Long.parseLong(id);
     } catch (NumberFormatException another) {
@@ -110,37 +110,41 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
 
   @Override
   public String next(Duration longest) {
-    long id = generate();
-    return Long.toString(id == NOT_NOW ? drawPatiently(longest) : id);
+    long id = tryGenerateId();
+    return Long.toString(id == NO_ID_AVAILABLE ? awaitNextId(longest) : id);
   }
 
-  /** Returns an id, or {@link #NOT_NOW} if the clock or the worker id does not allow one. */
-  private long generate() {
+  /**
+   * Returns an id, or {@link #NO_ID_AVAILABLE} if the clock or the worker id does not allow one.
+   */
+  private long tryGenerateId() {
     while (true) {
       WorkerHold hold = worker.hold();
       long last = lastTick.get();
-      long now = time.millis();
-      long next = SnowflakeBits.after(Math.max(last, hold.floor()), now);
-      if (next == SnowflakeBits.WAIT || now > hold.upTo()) {
-        return NOT_NOW;
+      long now = clocks.millisSinceIdEpoch();
+      long next = SnowflakeBits.nextTick(Math.max(last, hold.floorTick()), now);
+      if (next == SnowflakeBits.WAIT_FOR_CLOCK || now > hold.lastUsableMillis()) {
+        return NO_ID_AVAILABLE;
       }
       if (lastTick.compareAndSet(last, next)) {
         // Checked after the clock was read, so that a process which was paused in between cannot
         // use a worker id that another one has by now.
-        return worker.lasts(hold) ? SnowflakeBits.id(next, hold.worker()) : NOT_NOW;
+        return worker.isStillLeased(hold)
+            ? SnowflakeBits.composeId(next, hold.workerId())
+            : NO_ID_AVAILABLE;
       }
     }
   }
 
-  private long drawPatiently(Duration longest) {
+  private long awaitNextId(Duration longest) {
     Duration most = longest.compareTo(maxWait) < 0 ? longest : maxWait;
-    long began = time.nanos().getAsLong();
+    long began = clocks.nanoClock().getAsLong();
     while (true) {
-      long left = most.toNanos() - (time.nanos().getAsLong() - began);
-      long behind = checkHope(left, most);
-      time.pause().accept(Math.min(left, behind == 1 ? SHORT_PAUSE : PAUSE));
-      long id = generate();
-      if (id != NOT_NOW) {
+      long left = most.toNanos() - (clocks.nanoClock().getAsLong() - began);
+      long behind = requireIdPossibleWithin(left, most);
+      clocks.sleepNanos().accept(Math.min(left, behind == 1 ? SHORT_PAUSE_NANOS : PAUSE_NANOS));
+      long id = tryGenerateId();
+      if (id != NO_ID_AVAILABLE) {
         return id;
       }
     }
@@ -151,9 +155,9 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
    *
    * @return the number of milliseconds by which the clock must advance first
    */
-  private long checkHope(long left, Duration most) {
+  private long requireIdPossibleWithin(long leftNanos, Duration most) {
     long last = lastTick.get();
-    if (last == CLOSED) {
+    if (last == CLOSED_TICK) {
       throw new IdsUnavailable(
           "Generating a Snowflake id: these ids were closed. Close them after the producers that"
               + " use them",
@@ -164,48 +168,48 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
           "Generating a Snowflake id: the thread was interrupted while it waited", null);
     }
     WorkerHold hold = worker.hold();
-    long now = time.millis();
-    long behind = SnowflakeBits.behind(Math.max(last, hold.floor()), now);
+    long now = clocks.millisSinceIdEpoch();
+    long behind = SnowflakeBits.millisUntilNextTick(Math.max(last, hold.floorTick()), now);
     if (now < 0 || now >= SnowflakeBits.END_MILLIS) {
-      throw outOfTime();
+      throw clockOutOfRangeError();
     }
     if (behind > 0) {
-      if (behind > TimeUnit.NANOSECONDS.toMillis(left)) {
-        throw clockBehind(hold, behind, most);
+      if (behind > TimeUnit.NANOSECONDS.toMillis(leftNanos)) {
+        throw clockBehindError(hold, behind, most);
       }
     } else {
-      worker.hurry();
-      if (left <= 0) {
-        throw notHeld(hold, now);
+      worker.requestRenewal();
+      if (leftNanos <= 0) {
+        throw leaseNotHeldError(hold, now);
       }
     }
     return behind;
   }
 
-  private IdsUnavailable outOfTime() {
+  private IdsUnavailable clockOutOfRangeError() {
     return new IdsUnavailable(
         "Generating a Snowflake id: the clock is at "
-            + time.clock().instant()
+            + clocks.clock().instant()
             + ", but such ids only cover 69 years from "
             + EPOCH
             + ". Correct the clock",
         null);
   }
 
-  private IdsUnavailable clockBehind(WorkerHold hold, long behind, Duration most) {
+  private IdsUnavailable clockBehindError(WorkerHold hold, long behind, Duration most) {
     if (behind == 1) {
       return new IdsUnavailable(
           "Generating a Snowflake id of worker "
-              + hold.worker()
+              + hold.workerId()
               + ": all ids of this millisecond are used, and the next one did not begin within "
               + most,
           null);
     }
     return new IdsUnavailable(
         "Generating a Snowflake id of worker "
-            + hold.worker()
+            + hold.workerId()
             + ": the clock is at "
-            + time.clock().instant()
+            + clocks.clock().instant()
             + ", "
             + behind
             + " ms before the next id, so it was set back, and does not catch up within "
@@ -214,16 +218,16 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
         null);
   }
 
-  private IdsUnavailable notHeld(WorkerHold hold, long now) {
+  private IdsUnavailable leaseNotHeldError(WorkerHold hold, long now) {
     String seen =
-        now > hold.upTo()
+        now > hold.lastUsableMillis()
             ? "the clock jumped ahead to "
-                + time.clock().instant()
+                + clocks.clock().instant()
                 + ", beyond the time in its lease, and the lease was not renewed yet"
             : "its lease was not renewed in time, so another process may have it";
     return new IdsUnavailable(
         "Generating a Snowflake id of worker "
-            + hold.worker()
+            + hold.workerId()
             + ": "
             + seen
             + ". Retrying in the background; check the store of the leases",
@@ -233,8 +237,8 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   /** Stops generating ids, and returns a leased worker id. Further calls have no effect. */
   @Override
   public void close() {
-    long last = lastTick.getAndSet(CLOSED);
-    if (last != CLOSED) {
+    long last = lastTick.getAndSet(CLOSED_TICK);
+    if (last != CLOSED_TICK) {
       worker.close(last);
     }
   }

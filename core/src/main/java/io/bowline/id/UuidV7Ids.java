@@ -15,8 +15,8 @@ import java.util.random.RandomGenerator;
  * clock is set back: the last time is then used until the clock has caught up. Thread-safe.
  */
 public final class UuidV7Ids implements MessageIds {
-  private static final int LENGTH = 36;
-  private static final int COUNT_LIMIT = 1 << 12;
+  private static final int UUID_CHARS = 36;
+  private static final int IDS_PER_MILLISECOND = 1 << 12;
   private static final long VERSION_7 = 0x7000L;
   private static final long VARIANT = 0x8000000000000000L;
   private static final long RANDOM_BITS = 0x3fffffffffffffffL;
@@ -24,8 +24,8 @@ public final class UuidV7Ids implements MessageIds {
   private final Clock clock;
   private final RandomGenerator random;
   private final ReentrantLock lock = new ReentrantLock();
-  private long millis;
-  private int count;
+  private long lastMillis;
+  private int countInMillisecond;
 
   /** Creates ids with this clock and these random numbers, for tests and simulations. */
   public UuidV7Ids(Clock clock, RandomGenerator random) {
@@ -47,9 +47,9 @@ public final class UuidV7Ids implements MessageIds {
     int number;
     lock.lock();
     try {
-      advance(clock.millis());
-      time = millis;
-      number = count;
+      advanceTimeAndCount(clock.millis());
+      time = lastMillis;
+      number = countInMillisecond;
       low = random.nextLong();
     } finally {
       lock.unlock();
@@ -63,7 +63,7 @@ public final class UuidV7Ids implements MessageIds {
    */
   public static OptionalLong millis(String id) {
     try {
-      UUID uuid = id.length() == LENGTH ? UUID.fromString(id) : null;
+      UUID uuid = id.length() == UUID_CHARS ? UUID.fromString(id) : null;
       return uuid != null && uuid.version() == 7 && uuid.variant() == 2
           ? OptionalLong.of(uuid.getMostSignificantBits() >>> 16)
           : OptionalLong.empty();
@@ -72,13 +72,13 @@ public final class UuidV7Ids implements MessageIds {
     }
   }
 
-  private void advance(long now) {
-    if (now > millis) {
-      millis = now;
-      count = 0;
-    } else if (++count == COUNT_LIMIT) {
-      millis++;
-      count = 0;
+  private void advanceTimeAndCount(long now) {
+    if (now > lastMillis) {
+      lastMillis = now;
+      countInMillisecond = 0;
+    } else if (++countInMillisecond == IDS_PER_MILLISECOND) {
+      lastMillis++;
+      countInMillisecond = 0;
     }
   }
 }

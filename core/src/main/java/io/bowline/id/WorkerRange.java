@@ -11,7 +11,7 @@ import io.bowline.id.engine.SnowflakeBits;
  */
 public record WorkerRange(int first, int last) {
   /** All worker ids. */
-  public static final WorkerRange ALL = new WorkerRange(0, SnowflakeBits.WORKERS - 1);
+  public static final WorkerRange ALL = new WorkerRange(0, SnowflakeBits.WORKER_ID_COUNT - 1);
 
   /**
    * Checks the bounds.
@@ -19,14 +19,14 @@ public record WorkerRange(int first, int last) {
    * @throws IllegalArgumentException if they are not from 0 to 1,023, or the range is empty
    */
   public WorkerRange {
-    if (first < 0 || last >= SnowflakeBits.WORKERS || first > last) {
+    if (first < 0 || last >= SnowflakeBits.WORKER_ID_COUNT || first > last) {
       throw new IllegalArgumentException(
           "Worker ids from "
               + first
               + " to "
               + last
               + ": they must be between 0 and "
-              + (SnowflakeBits.WORKERS - 1));
+              + (SnowflakeBits.WORKER_ID_COUNT - 1));
     }
   }
 }

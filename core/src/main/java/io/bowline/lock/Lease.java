@@ -11,13 +11,13 @@ final class Lease implements HeldLock {
   private static final Logger log = LoggerFactory.getLogger(Lease.class);
 
   private final LeasedLocks locks;
-  private final LockLease granted;
+  private final LockLease storeLease;
 
   /**
    * The listeners for a loss. They and the state are guarded by this object's monitor, so that each
    * is called exactly once.
    */
-  private final List<Runnable> listeners = new ArrayList<>();
+  private final List<Runnable> lossListeners = new ArrayList<>();
 
   private State state = State.HELD;
   private volatile long endNanos;
@@ -28,36 +28,36 @@ final class Lease implements HeldLock {
     CLOSED
   }
 
-  Lease(LeasedLocks locks, LockLease granted, long endNanos) {
+  Lease(LeasedLocks locks, LockLease storeLease, long endNanos) {
     this.locks = locks;
-    this.granted = granted;
+    this.storeLease = storeLease;
     this.endNanos = endNanos;
   }
 
-  LockLease granted() {
-    return granted;
+  LockLease storeLease() {
+    return storeLease;
   }
 
   @Override
   public String name() {
-    return granted.name();
+    return storeLease.name();
   }
 
   @Override
   public long token() {
-    return granted.token();
+    return storeLease.token();
   }
 
   @Override
   public synchronized boolean isHeld() {
-    return state == State.HELD && locks.nanos() - endNanos < 0;
+    return state == State.HELD && locks.nowNanos() - endNanos < 0;
   }
 
   @Override
   public void onLost(Runnable listener) {
     synchronized (this) {
       if (state == State.HELD) {
-        listeners.add(listener);
+        lossListeners.add(listener);
         return;
       }
       if (state == State.CLOSED) {
@@ -68,24 +68,24 @@ final class Lease implements HeldLock {
   }
 
   /** Sets the new end of the lease. */
-  void lasts(long end) {
+  void extendUntil(long end) {
     endNanos = end;
   }
 
   /** The time until the lease ends. */
-  long left() {
-    return endNanos - locks.nanos();
+  long remainingNanos() {
+    return endNanos - locks.nowNanos();
   }
 
   /** Ends the lock and notifies the listeners. */
-  void lost(String why) {
+  void markLost(String why) {
     List<Runnable> waiting;
     synchronized (this) {
       if (state != State.HELD) {
         return;
       }
       state = State.LOST;
-      waiting = List.copyOf(listeners);
+      waiting = List.copyOf(lossListeners);
     }
     log.warn(
         "The lock of {} with token {} was lost, because {}: stop the work under it. Writes that"
@@ -111,8 +111,8 @@ final class Lease implements HeldLock {
         return;
       }
       state = State.CLOSED;
-      listeners.clear();
+      lossListeners.clear();
     }
-    locks.giveBack(this);
+    locks.releaseIfHeld(this);
   }
 }

@@ -37,33 +37,34 @@ public final class LeasedLocks implements KeyLock {
   private static final Logger log = LoggerFactory.getLogger(LeasedLocks.class);
 
   /** The first pause between attempts to take a lock that others hold; later pauses are longer. */
-  private static final Duration FIRST_WAIT = Duration.ofMillis(10);
+  private static final Duration FIRST_RETRY_DELAY = Duration.ofMillis(10);
 
-  private static final Duration LONGEST_WAIT = Duration.ofMillis(250);
+  private static final Duration MAX_RETRY_DELAY = Duration.ofMillis(250);
 
   private final LockLeases store;
-  private final Duration length;
-  private final LongSupplier nanos;
-  private final Set<Lease> held = ConcurrentHashMap.newKeySet();
+  private final Duration leaseDuration;
+  private final LongSupplier nanoClock;
+  private final Set<Lease> heldLeases = ConcurrentHashMap.newKeySet();
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final long renewedWithLeft;
+  private final long renewAtRemainingNanos;
   private final Runnable stopListening;
-  private final ScheduledExecutorService keeper =
-      Machine.REAL.timer(Threads.daemons("bowline-locks"), true);
+  private final ScheduledExecutorService renewalTimer =
+      Machine.REAL.timer(Threads.daemonFactory("bowline-locks"), true);
 
   /** Whether the last renewal failed and was logged. Used by the renewing thread. */
-  private boolean troubled;
+  private boolean renewalFailureLogged;
 
-  private LeasedLocks(LockLeases store, Duration length, LongSupplier nanos) {
-    if (length.compareTo(SHORTEST_LEASE) < 0) {
+  private LeasedLocks(LockLeases store, Duration leaseDuration, LongSupplier nanoClock) {
+    if (leaseDuration.compareTo(SHORTEST_LEASE) < 0) {
       throw new IllegalArgumentException(
-          "A lease of " + length + " for locks: it takes " + SHORTEST_LEASE + " at least");
+          "A lease of " + leaseDuration + " for locks: it takes " + SHORTEST_LEASE + " at least");
     }
     this.store = store;
-    this.length = length;
-    this.nanos = nanos;
-    renewedWithLeft = LeaseMargin.usableNanos(length) - LeaseMargin.renewAfter(length).toNanos();
-    stopListening = store.tellWhatIsOver(this::over);
+    this.leaseDuration = leaseDuration;
+    this.nanoClock = nanoClock;
+    renewAtRemainingNanos =
+        LeaseMargin.usableNanos(leaseDuration) - LeaseMargin.renewAfter(leaseDuration).toNanos();
+    stopListening = store.tellWhatIsOver(this::onLeaseEndedByStore);
   }
 
   /** Creates locks in this store, with leases of 30 s. */
@@ -79,58 +80,62 @@ public final class LeasedLocks implements KeyLock {
    */
   public static LeasedLocks in(LockLeases store, Duration lease) {
     LeasedLocks locks = new LeasedLocks(store, lease, System::nanoTime);
-    locks.start();
+    locks.startRenewing();
     return locks;
   }
 
-  private void start() {
-    var unused = Threads.repeat(keeper, LeaseMargin.retryAfter(length), this::sweep);
+  private void startRenewing() {
+    var unused =
+        Threads.repeat(
+            renewalTimer, LeaseMargin.retryAfter(leaseDuration), this::renewOrExpireLeases);
   }
 
-  /** Creates locks without the renewing thread, for tests that call {@link #sweep}. */
-  static LeasedLocks unswept(LockLeases store, Duration lease, LongSupplier nanos) {
+  /**
+   * Creates locks without the renewing thread, for tests that call {@link #renewOrExpireLeases}.
+   */
+  static LeasedLocks withoutRenewalThread(LockLeases store, Duration lease, LongSupplier nanos) {
     return new LeasedLocks(store, lease, nanos);
   }
 
-  long nanos() {
-    return nanos.getAsLong();
+  long nowNanos() {
+    return nanoClock.getAsLong();
   }
 
   @Override
   public Optional<HeldLock> take(String name, Duration longest) throws InterruptedException {
-    String checked = Names.required("name of a lock", name);
+    String checked = Names.requireNonBlank("name of a lock", name);
     String owner = UUID.randomUUID().toString();
-    long until = nanos() + SteadyClock.nanos(longest);
-    Backoff waits = Backoff.doubling(FIRST_WAIT, LONGEST_WAIT);
+    long until = nowNanos() + SteadyClock.nanos(longest);
+    Backoff waits = Backoff.doubling(FIRST_RETRY_DELAY, MAX_RETRY_DELAY);
     while (true) {
-      demandOpen(checked);
+      requireOpen(checked);
       long end = endIfGrantedNow();
-      Optional<LockLease> got = asked(checked, owner);
+      Optional<LockLease> got = requestLease(checked, owner);
       if (got.isPresent()) {
-        return Optional.of(holds(got.get(), end));
+        return Optional.of(registerLease(got.get(), end));
       }
-      long left = until - nanos();
+      long left = until - nowNanos();
       if (left <= 0) {
         return Optional.empty();
       }
-      closed.await(Math.min(left, waits.failed(nanos())), TimeUnit.NANOSECONDS);
+      closed.await(Math.min(left, waits.recordFailure(nowNanos())), TimeUnit.NANOSECONDS);
     }
   }
 
   /**
    * A thread that is interrupted during the call may have got the lock, so it is released at once.
    */
-  private Optional<LockLease> asked(String name, String owner) throws InterruptedException {
+  private Optional<LockLease> requestLease(String name, String owner) throws InterruptedException {
     if (Thread.interrupted()) {
       throw new InterruptedException("Interrupted before the lock of " + name + " was requested");
     }
     try {
-      return store.take(name, owner, length);
+      return store.take(name, owner, leaseDuration);
     } catch (RuntimeException failure) {
       if (!Thread.interrupted()) {
         throw failure;
       }
-      giveBack(new LockLease(name, owner, 0));
+      releaseInStore(new LockLease(name, owner, 0));
       InterruptedException interrupted =
           new InterruptedException("Interrupted while the lock of " + name + " was requested");
       interrupted.addSuppressed(failure);
@@ -138,63 +143,64 @@ public final class LeasedLocks implements KeyLock {
     }
   }
 
-  private void demandOpen(String name) {
+  private void requireOpen(String name) {
     if (closed.getCount() == 0) {
       throw new IllegalStateException("Taking the lock of " + name + ": these locks are closed");
     }
   }
 
   private long endIfGrantedNow() {
-    return nanos() + LeaseMargin.usableNanos(length);
+    return nowNanos() + LeaseMargin.usableNanos(leaseDuration);
   }
 
-  private Lease holds(LockLease granted, long end) {
+  private Lease registerLease(LockLease granted, long end) {
     Lease lease = new Lease(this, granted, end);
-    held.add(lease);
+    heldLeases.add(lease);
     if (closed.getCount() == 0) { // close() may have missed this lease
       lease.close();
-      demandOpen(granted.name());
+      requireOpen(granted.name());
     }
     return lease;
   }
 
   /** Renews due leases and reports lost ones. Called by one thread. */
-  void sweep() {
-    for (Lease lease : held) {
-      if (lease.left() <= 0) {
-        lose(lease, "it was not renewed in time, or this process was paused");
-      } else if (lease.left() <= renewedWithLeft) {
-        renew(lease);
+  void renewOrExpireLeases() {
+    for (Lease lease : heldLeases) {
+      if (lease.remainingNanos() <= 0) {
+        markLostAndRelease(lease, "it was not renewed in time, or this process was paused");
+      } else if (lease.remainingNanos() <= renewAtRemainingNanos) {
+        renewLease(lease);
       }
     }
   }
 
-  private void renew(Lease lease) {
+  private void renewLease(Lease lease) {
     try {
       long end = endIfGrantedNow();
-      if (store.renew(lease.granted(), length)) {
-        lease.lasts(end);
-        troubled = false;
-      } else if (held.contains(lease)) {
-        lose(lease, "its lease expired and another process took it, or the store lost it");
+      if (store.renew(lease.storeLease(), leaseDuration)) {
+        lease.extendUntil(end);
+        renewalFailureLogged = false;
+      } else if (heldLeases.contains(lease)) {
+        markLostAndRelease(
+            lease, "its lease expired and another process took it, or the store lost it");
       }
     } catch (RuntimeException failure) {
-      if (!troubled) {
-        troubled = true;
+      if (!renewalFailureLogged) {
+        renewalFailureLogged = true;
         log.warn(
             "The lock of {} could not be renewed; retrying until it expires in {} ms",
             lease.name(),
-            TimeUnit.NANOSECONDS.toMillis(lease.left()),
+            TimeUnit.NANOSECONDS.toMillis(lease.remainingNanos()),
             failure);
       }
     }
   }
 
   /** Called by the store, which may know of the end before the lease expires. */
-  private void over(LockLease granted) {
-    for (Lease lease : held) {
-      if (lease.granted().equals(granted)) {
-        lose(lease, "the store reports that it has ended");
+  private void onLeaseEndedByStore(LockLease granted) {
+    for (Lease lease : heldLeases) {
+      if (lease.storeLease().equals(granted)) {
+        markLostAndRelease(lease, "the store reports that it has ended");
       }
     }
   }
@@ -202,25 +208,25 @@ public final class LeasedLocks implements KeyLock {
   /**
    * The store may still have the lease if only this process was paused, so release it for others.
    */
-  private void lose(Lease lease, String why) {
-    lease.lost(why);
-    giveBack(lease);
+  private void markLostAndRelease(Lease lease, String why) {
+    lease.markLost(why);
+    releaseIfHeld(lease);
   }
 
-  void giveBack(Lease lease) {
-    if (held.remove(lease)) {
-      giveBack(lease.granted());
+  void releaseIfHeld(Lease lease) {
+    if (heldLeases.remove(lease)) {
+      releaseInStore(lease.storeLease());
     }
   }
 
-  private void giveBack(LockLease lease) {
+  private void releaseInStore(LockLease lease) {
     try {
       store.giveBack(lease);
     } catch (RuntimeException failure) {
       log.warn(
           "The lock of {} could not be released; its lease ends within {}",
           lease.name(),
-          length,
+          leaseDuration,
           failure);
     }
   }
@@ -229,7 +235,8 @@ public final class LeasedLocks implements KeyLock {
   public void close() {
     closed.countDown();
     stopListening.run();
-    keeper.shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted
-    held.forEach(Lease::close);
+    renewalTimer
+        .shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted
+    heldLeases.forEach(Lease::close);
   }
 }

@@ -13,17 +13,17 @@ import java.util.concurrent.TransferQueue;
  */
 final class IdleFirstPool extends ThreadPoolExecutor {
   private final TransferQueue<Runnable> tasks;
-  private final ThreadStarts starts = new ThreadStarts(this);
+  private final ThreadStarts threadStarts = new ThreadStarts(this);
 
   IdleFirstPool(
       int threads,
       int idleSeconds,
       TransferQueue<Runnable> tasks,
       ThreadFactory factory,
-      RejectedExecutionHandler late) {
-    super(threads, threads, idleSeconds, TimeUnit.SECONDS, tasks, factory, late);
+      RejectedExecutionHandler rejectionHandler) {
+    super(threads, threads, idleSeconds, TimeUnit.SECONDS, tasks, factory, rejectionHandler);
     this.tasks = tasks;
-    setThreadFactory(starts.guard(factory));
+    setThreadFactory(threadStarts.withStartRetry(factory));
     allowCoreThreadTimeOut(true);
   }
 
@@ -36,7 +36,7 @@ final class IdleFirstPool extends ThreadPoolExecutor {
       if (isShutdown() && remove(task)) {
         getRejectedExecutionHandler().rejectedExecution(task, this);
       } else {
-        starts.start();
+        threadStarts.startThread();
       }
     }
   }

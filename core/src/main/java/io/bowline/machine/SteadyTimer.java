@@ -14,47 +14,50 @@ import org.jspecify.annotations.Nullable;
  * the thread that scheduled it.
  */
 final class SteadyTimer extends ScheduledThreadPoolExecutor {
-  private final ThreadStarts starts = new ThreadStarts(this);
+  private final ThreadStarts threadStarts = new ThreadStarts(this);
 
   /** The task that is being scheduled. The superclass queues it before it starts a thread. */
-  private @Nullable ScheduledFuture<?> queued;
+  private @Nullable ScheduledFuture<?> taskBeingScheduled;
 
   SteadyTimer(ThreadFactory factory) {
     super(1);
-    setThreadFactory(starts.guard(worker -> factory.newThread(TracingAgent.suppressed(worker))));
+    setThreadFactory(
+        threadStarts.withStartRetry(worker -> factory.newThread(TracingAgent.suppressed(worker))));
   }
 
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-    return queue(() -> super.schedule(TracingAgent.suppressed(task), delay, unit));
+    return scheduleEvenWithoutThread(
+        () -> super.schedule(TracingAgent.suppressed(task), delay, unit));
   }
 
   @Override
   public ScheduledFuture<?> scheduleWithFixedDelay(
       Runnable task, long first, long delay, TimeUnit unit) {
-    return queue(() -> super.scheduleWithFixedDelay(task, first, delay, unit));
+    return scheduleEvenWithoutThread(() -> super.scheduleWithFixedDelay(task, first, delay, unit));
   }
 
-  private synchronized ScheduledFuture<?> queue(Supplier<ScheduledFuture<?>> scheduling) {
-    queued = null;
+  private synchronized ScheduledFuture<?> scheduleEvenWithoutThread(
+      Supplier<ScheduledFuture<?>> scheduling) {
+    taskBeingScheduled = null;
     try {
       return scheduling.get();
     } catch (OutOfMemoryError noThread) {
-      ScheduledFuture<?> task = queued;
+      ScheduledFuture<?> task = taskBeingScheduled;
       if (task == null) {
         throw noThread;
       }
-      starts.failed(noThread);
+      threadStarts.onStartFailed(noThread);
       return task;
     } finally {
-      queued = null;
+      taskBeingScheduled = null;
     }
   }
 
   @Override
   protected synchronized <V> RunnableScheduledFuture<V> decorateTask(
       Runnable task, RunnableScheduledFuture<V> future) {
-    queued = future;
+    taskBeingScheduled = future;
     return future;
   }
 }

@@ -19,16 +19,16 @@ final class ThreadStarts {
   private static final Logger log = LoggerFactory.getLogger(ThreadStarts.class);
 
   /** Runs a task after 100 ms on the JDK's own timer thread, so that Bowline keeps none for it. */
-  private static final Executor LATER =
+  private static final Executor DELAYED_EXECUTOR =
       CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
 
-  private static final long WARNED_EVERY = TimeUnit.MINUTES.toNanos(1);
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private static volatile boolean timerRuns;
-  private static volatile long warnAt = System.nanoTime();
+  private static volatile boolean timerStarted;
+  private static volatile long nextWarningNanos = System.nanoTime();
 
   private final ThreadPoolExecutor pool;
-  private final AtomicBoolean retrying = new AtomicBoolean();
+  private final AtomicBoolean retryScheduled = new AtomicBoolean();
 
   ThreadStarts(ThreadPoolExecutor pool) {
     this.pool = pool;
@@ -40,13 +40,14 @@ final class ThreadStarts {
    * may be out of threads.
    */
   private static void startTimer() {
-    if (!timerRuns) {
-      withLoader(null, () -> timerRuns = schedule(() -> {})); // the thread outlives the application
+    if (!timerStarted) {
+      runWithClassLoader(
+          null, () -> timerStarted = trySchedule(() -> {})); // the thread outlives the application
     }
   }
 
   /** The pool replaces a thread that a task has ended by an exception, which can fail too. */
-  ThreadFactory guard(ThreadFactory factory) {
+  ThreadFactory withStartRetry(ThreadFactory factory) {
     return worker ->
         factory.newThread(
             () -> {
@@ -60,20 +61,20 @@ final class ThreadStarts {
   }
 
   /** Starts one more thread, unless the pool has its full size. */
-  void start() {
+  void startThread() {
     try {
       pool.prestartCoreThread();
     } catch (OutOfMemoryError noThread) {
-      failed(noThread);
+      onStartFailed(noThread);
     }
   }
 
   /** A thread could not be started for a task that is queued. Never throws. */
-  void failed(OutOfMemoryError noThread) {
+  void onStartFailed(OutOfMemoryError noThread) {
     retryLater();
     try {
-      if (System.nanoTime() - warnAt >= 0) {
-        warnAt = System.nanoTime() + WARNED_EVERY;
+      if (System.nanoTime() - nextWarningNanos >= 0) {
+        nextWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
         log.warn(
             "A thread could not be started. Its task waits for another thread, and the start is"
                 + " retried. Allow the process more threads or memory. Logged at most once a"
@@ -86,32 +87,32 @@ final class ThreadStarts {
   }
 
   private void retryLater() {
-    if (retrying.compareAndSet(false, true)) {
+    if (retryScheduled.compareAndSet(false, true)) {
       ClassLoader inherited = Thread.currentThread().getContextClassLoader();
-      if (!schedule(() -> withLoader(inherited, this::retry))) {
-        retrying.set(false); // the next task tries again
+      if (!trySchedule(() -> runWithClassLoader(inherited, this::startMissingThreads))) {
+        retryScheduled.set(false); // the next task tries again
       }
     }
   }
 
-  private void retry() {
-    retrying.set(false);
+  private void startMissingThreads() {
+    retryScheduled.set(false);
     int missing = Math.min(pool.getQueue().size(), pool.getCorePoolSize() - pool.getPoolSize());
-    for (int i = 0; i < missing && !retrying.get(); i++) {
-      start();
+    for (int i = 0; i < missing && !retryScheduled.get(); i++) {
+      startThread();
     }
   }
 
-  private static boolean schedule(Runnable task) {
+  private static boolean trySchedule(Runnable task) {
     try {
-      LATER.execute(task);
+      DELAYED_EXECUTOR.execute(task);
       return true;
     } catch (OutOfMemoryError scarce) {
       return false;
     }
   }
 
-  private static void withLoader(@Nullable ClassLoader loader, Runnable task) {
+  private static void runWithClassLoader(@Nullable ClassLoader loader, Runnable task) {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
     thread.setContextClassLoader(loader);

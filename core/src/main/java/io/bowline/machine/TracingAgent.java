@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  */
 @Internal
 public final class TracingAgent {
-  private static final Scope UNCHANGED = () -> {};
-  private static final @Nullable Contexts CONTEXTS = find();
+  private static final Scope NO_OP_SCOPE = () -> {};
+  private static final @Nullable Contexts CONTEXTS = findAgentContexts();
 
   /** A change of the thread's context. */
   @FunctionalInterface
@@ -40,25 +40,25 @@ public final class TracingAgent {
 
   /** Leaves the current trace. Until the scope is closed, the agent makes no spans or headers. */
   public static Scope suppress() {
-    return CONTEXTS == null ? UNCHANGED : CONTEXTS.suppress();
+    return CONTEXTS == null ? NO_OP_SCOPE : CONTEXTS.suppress();
   }
 
   /** Leaves the current trace, and ends any suppression, until the scope is closed. */
   public static Scope detach() {
-    return CONTEXTS == null ? UNCHANGED : CONTEXTS.detach();
+    return CONTEXTS == null ? NO_OP_SCOPE : CONTEXTS.detach();
   }
 
   /** Wraps a task of Bowline's own so that it runs within {@link #suppress}. */
   public static Runnable suppressed(Runnable task) {
-    return CONTEXTS == null ? task : () -> run(suppress(), task);
+    return CONTEXTS == null ? task : () -> runInScope(suppress(), task);
   }
 
   /** Wraps a task with user code so that it runs within {@link #detach}. */
   public static Runnable detached(Runnable task) {
-    return CONTEXTS == null ? task : () -> run(detach(), task);
+    return CONTEXTS == null ? task : () -> runInScope(detach(), task);
   }
 
-  private static void run(Scope scope, Runnable task) {
+  private static void runInScope(Scope scope, Runnable task) {
     try {
       task.run();
     } finally {
@@ -66,7 +66,7 @@ public final class TracingAgent {
     }
   }
 
-  private static @Nullable Contexts find() {
+  private static @Nullable Contexts findAgentContexts() {
     try {
       Class.forName("io.opentelemetry.javaagent.OpenTelemetryAgent", false, null);
     } catch (ClassNotFoundException | LinkageError noAgent) {
@@ -88,25 +88,26 @@ public final class TracingAgent {
 
   /** Loaded only under the agent, since OpenTelemetry's API is optional. */
   private static final class Contexts {
-    private final Context suppressing;
+    private final Context suppressingContext;
 
     Contexts() throws ReflectiveOperationException {
       if (!Context.current().getClass().getName().startsWith("io.opentelemetry.javaagent.")) {
         throw new IllegalStateException("the agent has not instrumented OpenTelemetry's API");
       }
       AtomicReference<Context> seen = new AtomicReference<>();
-      Method suppress = suppression().getMethod("suppressInstrumentation", Runnable.class);
+      Method suppress =
+          loadInstrumentationUtil().getMethod("suppressInstrumentation", Runnable.class);
       Scope scope = detach();
       try {
         suppress.invoke(null, (Runnable) () -> seen.set(Context.current()));
       } finally {
         scope.close();
       }
-      suppressing = Objects.requireNonNull(seen.get());
+      suppressingContext = Objects.requireNonNull(seen.get());
     }
 
     /** The class with which exporters keep the agent from tracing their own requests. */
-    private static Class<?> suppression() throws ClassNotFoundException {
+    private static Class<?> loadInstrumentationUtil() throws ClassNotFoundException {
       try {
         return Class.forName("io.opentelemetry.api.impl.InstrumentationUtil");
       } catch (ClassNotFoundException olderApi) {
@@ -115,15 +116,15 @@ public final class TracingAgent {
     }
 
     Scope suppress() {
-      return enter(suppressing);
+      return makeCurrent(suppressingContext);
     }
 
     Scope detach() {
-      return enter(Context.root());
+      return makeCurrent(Context.root());
     }
 
     @SuppressWarnings("MustBeClosedChecker") // the caller closes the scope
-    private static Scope enter(Context context) {
+    private static Scope makeCurrent(Context context) {
       return context.makeCurrent()::close;
     }
   }

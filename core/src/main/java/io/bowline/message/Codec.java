@@ -55,6 +55,6 @@ public interface Codec<T> {
 
   /** The bytes as they are, {@code application/octet-stream}; the arrays are not copied. */
   static Codec<byte[]> bytes() {
-    return BytesCodec.AS_THEY_ARE;
+    return BytesCodec.INSTANCE;
   }
 }

@@ -68,11 +68,11 @@ public record LaneNumber(
       throw new IllegalArgumentException("An epoch is not negative, but was " + previousEpoch);
     }
     if (!voided.isEmpty()) {
-      voided = ascending(voided, sequence);
+      voided = requireAscending(voided, sequence);
     }
   }
 
-  private static List<Range> ascending(List<Range> ranges, long sequence) {
+  private static List<Range> requireAscending(List<Range> ranges, long sequence) {
     long before = 0;
     for (Range range : ranges) {
       if (range.from <= before || range.to >= sequence || ranges.size() > MAX_VOIDED) {

@@ -38,13 +38,13 @@ public final class Lanes {
               | ((data[i + 1] & 0xff) << 8)
               | ((data[i + 2] & 0xff) << 16)
               | ((data[i + 3] & 0xff) << 24);
-      hash = mixed(hash, word);
+      hash = mixWord(hash, word);
     }
     int rest = 0;
     for (int i = length - 1; i >= whole; i--) {
       rest = (rest << 8) | (data[i] & 0xff);
     }
-    return ended(hash, rest, length);
+    return finalizeHash(hash, rest, length);
   }
 
   /** The hash of ASCII text, without an array for each message. */
@@ -58,22 +58,22 @@ public final class Lanes {
               | (ascii.charAt(i + 1) << 8)
               | (ascii.charAt(i + 2) << 16)
               | (ascii.charAt(i + 3) << 24);
-      hash = mixed(hash, word);
+      hash = mixWord(hash, word);
     }
     int rest = 0;
     for (int i = length - 1; i >= whole; i--) {
       rest = (rest << 8) | ascii.charAt(i);
     }
-    return ended(hash, rest, length);
+    return finalizeHash(hash, rest, length);
   }
 
-  private static int mixed(int hash, int word) {
+  private static int mixWord(int hash, int word) {
     int mixed = word * MULTIPLIER;
     mixed ^= mixed >>> 24;
     return (hash * MULTIPLIER) ^ (mixed * MULTIPLIER);
   }
 
-  private static int ended(int hash, int rest, int length) {
+  private static int finalizeHash(int hash, int rest, int length) {
     int ended = (length & 3) == 0 ? hash : (hash ^ rest) * MULTIPLIER;
     ended = (ended ^ (ended >>> 13)) * MULTIPLIER;
     return ended ^ (ended >>> 15);

@@ -35,7 +35,7 @@ public final class Message {
   /** The header with the {@linkplain #tag(String) tag} of a message: {@value}. */
   public static final String TAG = "bowline-tag";
 
-  private static final Set<String> ADDRESSEES =
+  private static final Set<String> REPLAY_TARGET_HEADERS =
       Set.of(DeadLetterHeaders.REPLAY_FOR, DeadLetterHeaders.REPLAY_NOT_FOR);
   private static final byte[] NO_BODY = {};
 
@@ -65,7 +65,7 @@ public final class Message {
    * @throws IllegalArgumentException if the topic is blank
    */
   public static Message to(String topic) {
-    Address address = new Address(Names.required("topic", topic), null, null);
+    Address address = new Address(Names.requireNonBlank("topic", topic), null, null);
     return new Message(address, Map.of(), NO_BODY, null);
   }
 
@@ -84,17 +84,18 @@ public final class Message {
    */
   public static Message copyOf(Received received, String topic) {
     Address address =
-        new Address(Names.required("topic", topic), received.id(), received.key().orElse(null));
+        new Address(
+            Names.requireNonBlank("topic", topic), received.id(), received.key().orElse(null));
     Map<String, String> headers = CarriedHeaders.of(received.headers());
-    RawMessage raw = received.raw().without(StampCodec.HEADER::equals);
+    RawMessage raw = received.raw().withoutHeaders(StampCodec.HEADER::equals);
     if (address.key != null && headers.containsKey(KeyBytes.HEADER)) {
       raw = raw.withKey(received.binaryKey().orElseThrow()); // the bytes choose the lane
     }
     // An outbox stores the tag only as a header.
     raw.tag().ifPresent(tag -> headers.put(TAG, tag));
     Message copy = new Message(address, headers, received.body(), raw);
-    return ADDRESSEES.stream().anyMatch(received.headers()::containsKey)
-        ? copy.withoutHeaders(ADDRESSEES::contains)
+    return REPLAY_TARGET_HEADERS.stream().anyMatch(received.headers()::containsKey)
+        ? copy.withoutHeaders(REPLAY_TARGET_HEADERS::contains)
         : copy;
   }
 
@@ -121,7 +122,7 @@ public final class Message {
    */
   public Message binaryKey(byte[] key) {
     Objects.requireNonNull(key, "The key is null: leave out binaryKey() for a message without one");
-    Message shown = key(KeyBytes.text(key));
+    Message shown = key(KeyBytes.toText(key));
     if (HeaderBytes.isText(key)) {
       return shown;
     }
@@ -137,7 +138,8 @@ public final class Message {
    * @throws IllegalArgumentException if the id is blank
    */
   public Message id(String id) {
-    Address named = new Address(address.topic, Names.required("message id", id), address.key);
+    Address named =
+        new Address(address.topic, Names.requireNonBlank("message id", id), address.key);
     return new Message(named, headers, body, raw);
   }
 
@@ -163,8 +165,8 @@ public final class Message {
     if (HeaderBytes.isText(value)) {
       return header(name, new String(value, UTF_8));
     }
-    Message shown = header(name, HeaderBytes.escaped(value));
-    return new Message(address, shown.headers, body, shown.rawOrNew().with(name, value));
+    Message shown = header(name, HeaderBytes.escape(value));
+    return new Message(address, shown.headers, body, shown.rawOrNew().withHeader(name, value));
   }
 
   /**
@@ -182,9 +184,9 @@ public final class Message {
     RawMessage earlier = rawOrNew();
     String text = earlier.rest(headers).get(name);
     if (text != null) {
-      earlier = earlier.with(name, text.getBytes(UTF_8));
+      earlier = earlier.withHeader(name, text.getBytes(UTF_8));
     }
-    return new Message(address, shown.headers, body, earlier.with(name, value));
+    return new Message(address, shown.headers, body, earlier.withHeader(name, value));
   }
 
   private RawMessage rawOrNew() {
@@ -198,7 +200,7 @@ public final class Message {
    * @throws IllegalArgumentException if the name is blank
    */
   public Message type(String name) {
-    return header(TYPE, Names.required("type", name));
+    return header(TYPE, Names.requireNonBlank("type", name));
   }
 
   /**
@@ -210,22 +212,23 @@ public final class Message {
    * @throws IllegalArgumentException if the tag is blank
    */
   public Message tag(String tag) {
-    return header(TAG, Names.required("tag", tag));
+    return header(TAG, Names.requireNonBlank("tag", tag));
   }
 
   /** Adds all of these headers; see {@link #header}. */
   public Message headers(Map<String, String> added) {
     Map<String, String> more = new LinkedHashMap<>(headers);
-    added.forEach((name, value) -> more.put(headerName(name), Objects.requireNonNull(value)));
+    added.forEach(
+        (name, value) -> more.put(requireValidHeaderName(name), Objects.requireNonNull(value)));
     return new Message(
         address,
         Collections.unmodifiableMap(more),
         body,
-        raw == null ? null : raw.without(added::containsKey));
+        raw == null ? null : raw.withoutHeaders(added::containsKey));
   }
 
-  private static String headerName(String name) {
-    Names.required("header name", name);
+  private static String requireValidHeaderName(String name) {
+    Names.requireNonBlank("header name", name);
     if (name.length() > MAX_HEADER_NAME) {
       throw new IllegalArgumentException(
           "Header name of "
@@ -237,7 +240,7 @@ public final class Message {
     if (!name.chars().allMatch(c -> c > ' ' && c < 127)) {
       throw new IllegalArgumentException(
           "Header name '"
-              + UserText.escaped(name)
+              + UserText.escape(name)
               + "': only printable ASCII without spaces is carried by every"
               + " broker");
     }
@@ -252,7 +255,7 @@ public final class Message {
   public Message withoutHeaders(Predicate<String> names) {
     Map<String, String> fewer = new LinkedHashMap<>(headers);
     fewer.keySet().removeIf(names);
-    return new Message(address, fewer, body, raw == null ? null : raw.without(names));
+    return new Message(address, fewer, body, raw == null ? null : raw.withoutHeaders(names));
   }
 
   /** Sets the body; the array is not copied. */
@@ -286,7 +289,7 @@ public final class Message {
     Message written = codec.write(value, this);
     return Optional.ofNullable(value) // a codec may write null, as a tombstone
         .flatMap(DeclaredEvent::ofValue)
-        .map(declared -> written.type(declared.name()))
+        .map(declared -> written.type(declared.typeName()))
         .orElse(written);
   }
 
@@ -300,7 +303,7 @@ public final class Message {
   public static <T> Message of(T event, Codec<T> codec) {
     Objects.requireNonNull(event, "The event is null");
     DeclaredEvent declared = DeclaredEvent.require(event);
-    return declared.address(declared.topic(), event).body(event, codec);
+    return declared.newKeyedMessage(declared.topic(), event).body(event, codec);
   }
 
   /** The topic. */
@@ -348,7 +351,7 @@ public final class Message {
     return "Message[topic="
         + address.topic
         + ", key="
-        + UserText.escaped(address.key)
+        + UserText.escape(address.key)
         + ", headers="
         + headers.keySet()
         + ", body="

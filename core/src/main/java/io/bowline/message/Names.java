@@ -15,6 +15,6 @@ public final class Names {
   private Names() {}
 
   public static String required(String what, String name) {
-    return io.bowline.engine.Names.required(what, name);
+    return io.bowline.engine.Names.requireNonBlank(what, name);
   }
 }

@@ -56,7 +56,7 @@ public record RawMessage(
     public Optional<byte[]> bytes() {
       return value
           .map(given -> given instanceof byte[] bytes ? bytes : given.toString().getBytes(UTF_8))
-          .map(HeaderBytes::unescaped);
+          .map(HeaderBytes::unescape);
     }
 
     /** The header's name, never its value. */
@@ -93,9 +93,11 @@ public record RawMessage(
    * A copy without the headers that match, by their names in a {@link Message}. The tag counts as
    * such a header.
    */
-  RawMessage without(Predicate<String> names) {
+  RawMessage withoutHeaders(Predicate<String> names) {
     List<Header> fewer =
-        headers.stream().filter(header -> !names.test(CarriedHeaders.name(header.name))).toList();
+        headers.stream()
+            .filter(header -> !names.test(CarriedHeaders.toSendableName(header.name)))
+            .toList();
     boolean tagged =
         tag().isPresent() || properties.containsKey(TAG) || properties.containsKey(EARLIER_TAGS);
     if (!tagged || !names.test(Message.TAG)) {
@@ -110,7 +112,7 @@ public record RawMessage(
     return new RawMessage(Optional.of(bytes), headers, hasBody, properties);
   }
 
-  RawMessage with(String name, byte @Nullable [] value) {
+  RawMessage withHeader(String name, byte @Nullable [] value) {
     List<Header> more = new ArrayList<>(headers);
     more.add(new Header(name, Optional.ofNullable(value).map(byte[]::clone)));
     return new RawMessage(key, more, hasBody, properties);
@@ -128,7 +130,7 @@ public record RawMessage(
    */
   public Map<String, String> rest(Map<String, String> all) {
     Map<String, String> rest = new LinkedHashMap<>(all);
-    headers.forEach(header -> rest.remove(CarriedHeaders.name(header.name)));
+    headers.forEach(header -> rest.remove(CarriedHeaders.toSendableName(header.name)));
     return rest;
   }
 

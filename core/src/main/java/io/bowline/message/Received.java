@@ -44,7 +44,7 @@ public final class Received {
   /** The id is computed on its first use; a race computes an equal one. */
   private @Nullable String id;
 
-  private @Nullable Match match;
+  private @Nullable Match digestMatch;
 
   /** How the digest in the stamp fits the message. */
   private enum Match {
@@ -155,7 +155,7 @@ public final class Received {
     this.source = earlier.source;
     this.origin = earlier.origin;
     this.id = earlier.id;
-    this.match = earlier.match;
+    this.digestMatch = earlier.digestMatch;
     this.key = earlier.key;
     this.headers = earlier.headers;
     this.body = body;
@@ -173,7 +173,7 @@ public final class Received {
   public Received withBody(byte[] body) {
     Received edited = new Received(this, attempt, Objects.requireNonNull(body));
     edited.id = id();
-    edited.match = match();
+    edited.digestMatch = digestMatch();
     return edited;
   }
 
@@ -192,18 +192,18 @@ public final class Received {
     String known = id;
     if (known == null) {
       known =
-          switch (match()) {
+          switch (digestMatch()) {
             case AS_SENT -> stamp.orElseThrow().id();
             // In a mirror, duplicates share one id, but copies under other keys get their own.
             case MIRRORED -> DerivedId.of(stamp.orElseThrow().id(), 0, "", key, headers, body);
-            case UNSTAMPED, NONE -> idOfAnother();
+            case UNSTAMPED, NONE -> idWithoutMatchingStamp();
           };
       id = known;
     }
     return known;
   }
 
-  private String idOfAnother() {
+  private String idWithoutMatchingStamp() {
     Origin at = origin();
     OptionalLong logged = source.logTimestamp();
     if (stamp.isEmpty() && logged.isEmpty()) {
@@ -358,34 +358,34 @@ public final class Received {
    * identify the message. An unchanged body in a mirror, named {@code prefix.topic}, matches.
    */
   public boolean stampMismatched() {
-    return match() == Match.NONE;
+    return digestMatch() == Match.NONE;
   }
 
-  private Match match() {
-    Match known = match;
+  private Match digestMatch() {
+    Match known = digestMatch;
     if (known == null) {
-      known = stamp.isEmpty() ? Match.UNSTAMPED : match(stamp.get().digest());
-      match = known;
+      known = stamp.isEmpty() ? Match.UNSTAMPED : compareDigest(stamp.get().digest());
+      digestMatch = known;
     }
     return known;
   }
 
-  private Match match(long digest) {
+  private Match compareDigest(long digest) {
     if (digest == Stamp.NO_DIGEST) {
       return Match.AS_SENT;
     }
     String topic = topic();
-    long ofTopic = Digest.topicOf(digest, body);
-    if (Digest.isOf(topic, ofTopic)
+    long ofTopic = Digest.extractTopicCrc(digest, body);
+    if (Digest.matchesTopic(topic, ofTopic)
         || raw()
             .properties()
             .getOrDefault(RawMessage.ROUTED_FROM, "")
             .lines()
-            .anyMatch(from -> Digest.isOf(from, ofTopic))) {
+            .anyMatch(from -> Digest.matchesTopic(from, ofTopic))) {
       return Match.AS_SENT;
     }
     for (int dot = topic.indexOf('.'); dot >= 0; dot = topic.indexOf('.', dot + 1)) {
-      if (Digest.isOf(topic.substring(dot + 1), ofTopic)) {
+      if (Digest.matchesTopic(topic.substring(dot + 1), ofTopic)) {
         return Match.MIRRORED;
       }
     }
@@ -401,7 +401,7 @@ public final class Received {
   @Override
   public String toString() {
     return "Received[id="
-        + UserText.escaped(id())
+        + UserText.escape(id())
         + ", topic="
         + topic()
         + ", lane="
@@ -409,7 +409,7 @@ public final class Received {
         + ", position="
         + origin().position
         + ", key="
-        + UserText.escaped(key)
+        + UserText.escape(key)
         + ", attempt="
         + attempt
         + "]";

@@ -27,7 +27,7 @@ public record Stamp(
   /** The value of {@link #digest} for a stamp that has no digest. */
   public static final long NO_DIGEST = -1;
 
-  private static final long LARGEST_DIGEST = 0xffff_ffffL;
+  private static final long MAX_DIGEST = 0xffff_ffffL;
 
   /**
    * Metadata without lane number and digest.
@@ -45,12 +45,12 @@ public record Stamp(
    *     the digest has more than 32 bits
    */
   public Stamp {
-    Names.required("message id", id);
-    Names.required("source", source);
+    Names.requireNonBlank("message id", id);
+    Names.requireNonBlank("source", source);
     if (epoch < 0) {
       throw new IllegalArgumentException("An epoch is not negative, but it was " + epoch);
     }
-    if (digest < NO_DIGEST || digest > LARGEST_DIGEST) {
+    if (digest < NO_DIGEST || digest > MAX_DIGEST) {
       throw new IllegalArgumentException("A digest has 32 bits, but it was " + digest);
     }
   }

@@ -30,14 +30,14 @@ public final class StampCodec {
   public static final String HEADER = "bowline-stamp";
 
   private static final String VERSION = "1";
-  private static final String START = VERSION + ";i=";
+  private static final String STAMP_PREFIX = VERSION + ";i=";
 
   /** The characters that are written as they are. */
-  private static final boolean[] PLAIN = new boolean[128];
+  private static final boolean[] UNESCAPED_CHARS = new boolean[128];
 
   static {
     String plain = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-._";
-    plain.chars().forEach(c -> PLAIN[c] = true);
+    plain.chars().forEach(c -> UNESCAPED_CHARS[c] = true);
   }
 
   private StampCodec() {}
@@ -48,10 +48,10 @@ public final class StampCodec {
         .write(stamp.id(), stamp.number(), stamp.lane(), stamp.digest());
   }
 
-  static String watermark(Watermark mark) {
+  static String formatWatermark(Watermark mark) {
     return VERSION
-        + new Writer(new Stamp("any", mark.source(), mark.epoch(), null)).producer
-        + Writer.lane(mark.lane())
+        + new Writer(new Stamp("any", mark.source(), mark.epoch(), null)).producerFields
+        + Writer.formatLaneFields(mark.lane())
         + ";a="
         + mark.at()
         + ";t="
@@ -73,10 +73,10 @@ public final class StampCodec {
    */
   @Internal
   public static final class Writer {
-    private final String producer;
+    private final String producerFields;
 
     private Writer(Stamp any) {
-      producer = ";s=" + escaped(any.source()) + ";e=" + Long.toHexString(any.epoch());
+      producerFields = ";s=" + percentEncode(any.source()) + ";e=" + Long.toHexString(any.epoch());
     }
 
     /**
@@ -102,14 +102,14 @@ public final class StampCodec {
         @Nullable KeyNumber number,
         @Nullable LaneNumber lane,
         long digest) {
-      text.begin().add(START).add(escaped(id)).add(producer);
+      text.reset().add(STAMP_PREFIX).add(percentEncode(id)).add(producerFields);
       if (number != null) {
-        text.add(";k=").add(number.sequence()).add(rare(number));
+        text.add(";k=").add(number.sequence()).add(formatOptionalFields(number));
       }
       if (lane != null) {
         text.add(";l=").add(lane.lane()).add(";n=").add(lane.sequence());
         if (lane.opens() != 0 || !lane.voided().isEmpty()) {
-          text.add(rare(lane));
+          text.add(formatOptionalFields(lane));
         } else if (lane.open() != 0) {
           text.add(";u=").add(lane.open());
         }
@@ -117,14 +117,16 @@ public final class StampCodec {
       if (digest != Stamp.NO_DIGEST) {
         text.add(";d=").add(digest);
       }
-      return text.bytes();
+      return text.toByteArray();
     }
 
-    private static String lane(@Nullable LaneNumber lane) {
-      return lane == null ? "" : ";l=" + lane.lane() + ";n=" + lane.sequence() + rare(lane);
+    private static String formatLaneFields(@Nullable LaneNumber lane) {
+      return lane == null
+          ? ""
+          : ";l=" + lane.lane() + ";n=" + lane.sequence() + formatOptionalFields(lane);
     }
 
-    private static String rare(LaneNumber lane) {
+    private static String formatOptionalFields(LaneNumber lane) {
       String open = lane.open() == 0 ? "" : ";u=" + lane.open();
       if (lane.opens() == 0 && lane.voided().isEmpty()) {
         return open;
@@ -144,7 +146,7 @@ public final class StampCodec {
       return text.toString();
     }
 
-    private static String rare(KeyNumber number) {
+    private static String formatOptionalFields(KeyNumber number) {
       if (number.voided() == 0) {
         return number.first() ? ";f" : "";
       }
@@ -160,25 +162,25 @@ public final class StampCodec {
 
   /** The stamp in a header's value; empty if the value is not a stamp this version can read. */
   public static Optional<Stamp> read(String value) {
-    return fields(value, StampFields::stamp);
+    return parseFields(value, StampFields::toStamp);
   }
 
   /** Converts the fields; empty if this version cannot read them. */
-  static <T> Optional<T> fields(String value, Function<StampFields, Optional<T>> sense) {
+  static <T> Optional<T> parseFields(String value, Function<StampFields, Optional<T>> converter) {
     if (!value.startsWith(VERSION + ";")) {
       return Optional.empty();
     }
     try {
-      return sense.apply(StampFields.of(value, VERSION.length() + 1));
+      return converter.apply(StampFields.of(value, VERSION.length() + 1));
     } catch (IllegalArgumentException garbled) {
       return Optional.empty();
     }
   }
 
-  private static String escaped(String text) {
+  private static String percentEncode(String text) {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
-      if (c >= PLAIN.length || !PLAIN[c]) {
+      if (c >= UNESCAPED_CHARS.length || !UNESCAPED_CHARS[c]) {
         return URLEncoder.encode(text, UTF_8).replace("+", "%20");
       }
     }

@@ -11,7 +11,7 @@ import java.util.Arrays;
  */
 @Internal
 public final class StampText {
-  private static final int LONGEST_NUMBER = 20;
+  private static final int MAX_NUMBER_LENGTH = 20;
 
   private byte[] ascii = new byte[256];
   private int length;
@@ -19,7 +19,7 @@ public final class StampText {
   /** Creates an empty buffer. */
   public StampText() {}
 
-  StampText begin() {
+  StampText reset() {
     length = 0;
     return this;
   }
@@ -29,7 +29,7 @@ public final class StampText {
   @SuppressWarnings("deprecation")
   StampText add(String text) {
     int size = text.length();
-    reserve(length + size);
+    ensureCapacity(length + size);
     text.getBytes(0, size, ascii, length);
     length += size;
     return this;
@@ -37,9 +37,9 @@ public final class StampText {
 
   /** Adds a number, which is not negative. */
   StampText add(long number) {
-    reserve(length + LONGEST_NUMBER);
+    ensureCapacity(length + MAX_NUMBER_LENGTH);
     int digits = 1;
-    for (long power = 10; digits < LONGEST_NUMBER - 1 && power <= number; power *= 10) {
+    for (long power = 10; digits < MAX_NUMBER_LENGTH - 1 && power <= number; power *= 10) {
       digits++;
     }
     length += digits;
@@ -57,13 +57,13 @@ public final class StampText {
     return this;
   }
 
-  private void reserve(int end) {
+  private void ensureCapacity(int end) {
     if (end > ascii.length) {
       ascii = Arrays.copyOf(ascii, 2 * end);
     }
   }
 
-  byte[] bytes() {
+  byte[] toByteArray() {
     return Arrays.copyOf(ascii, length);
   }
 }

@@ -20,7 +20,7 @@ public final class Undecodable extends RuntimeException {
   public Undecodable(Received message, String problem) {
     super(
         "Message "
-            + UserText.escaped(message.id())
+            + UserText.escape(message.id())
             + " of "
             + message.topic()
             + " lane "

@@ -32,7 +32,7 @@ public record Watermark(
    *     or the time is not at least 1 ms
    */
   public Watermark {
-    Names.required("source", source);
+    Names.requireNonBlank("source", source);
     if (epoch < 0 || at < 0 || withinMillis < 1) {
       throw new IllegalArgumentException(
           "0 <= epoch, 0 <= at and 1 <= within must hold, but epoch="
@@ -46,12 +46,12 @@ public record Watermark(
 
   /** The header's value. */
   public String text() {
-    return StampCodec.watermark(this);
+    return StampCodec.formatWatermark(this);
   }
 
   /** Reads a header's value; empty if this version cannot read it. */
   public static Optional<Watermark> read(String value) {
-    return StampCodec.fields(value, StampFields::watermark);
+    return StampCodec.parseFields(value, StampFields::toWatermark);
   }
 
   /**

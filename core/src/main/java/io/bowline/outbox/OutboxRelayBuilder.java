@@ -34,14 +34,14 @@ public final class OutboxRelayBuilder {
   /** The default {@link #warnAfter}: 1 min. */
   public static final Duration DEFAULT_WARN_AFTER = Duration.ofMinutes(1);
 
-  private static final int MOST_THREADS = 64;
+  private static final int MAX_THREADS = 64;
 
   private final OutboxStore store;
   private Duration lease = DEFAULT_LEASE;
   private int threads = DEFAULT_THREADS;
   private Duration warnAfter = DEFAULT_WARN_AFTER;
   private Retry retry = Retry.forever().backoff(DEFAULT_FIRST_BACKOFF, DEFAULT_LONGEST_BACKOFF);
-  private Duration leastPause = Duration.ofMillis(2);
+  private Duration minPollPause = Duration.ofMillis(2);
   private @Nullable MeterRegistry registry;
   private final ProducerBuilder producer;
 
@@ -77,9 +77,9 @@ public final class OutboxRelayBuilder {
    * @throws IllegalArgumentException unless it is from 1 to 64
    */
   public OutboxRelayBuilder threads(int count) {
-    if (count < 1 || count > MOST_THREADS) {
+    if (count < 1 || count > MAX_THREADS) {
       throw new IllegalArgumentException(
-          "A relay has from 1 to " + MOST_THREADS + " threads, but it was " + count);
+          "A relay has from 1 to " + MAX_THREADS + " threads, but it was " + count);
     }
     this.threads = count;
     return this;
@@ -122,7 +122,7 @@ public final class OutboxRelayBuilder {
    */
   @Internal
   public OutboxRelayBuilder leastPause(Duration pause) {
-    this.leastPause = Objects.requireNonNull(pause);
+    this.minPollPause = Objects.requireNonNull(pause);
     return this;
   }
 
@@ -145,6 +145,6 @@ public final class OutboxRelayBuilder {
     return new OutboxRelay(
         RelayEngine.start(
             new RelaySettings(
-                store, producer, lease, threads, warnAfter, retry, leastPause, registry)));
+                store, producer, lease, threads, warnAfter, retry, minPollPause, registry)));
   }
 }

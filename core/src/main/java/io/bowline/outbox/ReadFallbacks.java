@@ -16,9 +16,9 @@ import java.util.Set;
 @SuppressWarnings("deprecation") // calling those methods is its job
 final class ReadFallbacks {
   /** The rows and bytes of a read that looks for known rows. */
-  private static final int LISTED_ROWS = 256;
+  private static final int MAX_LOOKUP_ROWS = 256;
 
-  private static final long LISTED_BYTES = 1 << 20;
+  private static final long MAX_LOOKUP_BYTES = 1 << 20;
 
   private final SeekableOutboxStore store;
 
@@ -28,66 +28,67 @@ final class ReadFallbacks {
 
   LanePages readFrom(List<LaneSeek> lanes, long bytes) {
     List<LaneRead> plain =
-        lanes.stream().filter(ReadFallbacks::isPlain).map(LaneSeek::read).toList();
+        lanes.stream().filter(ReadFallbacks::readsWholeLane).map(LaneSeek::read).toList();
     Map<LaneLease, List<OutboxRow>> rows =
         new HashMap<>(plain.isEmpty() ? Map.of() : store.readUnknown(plain, bytes));
-    long left = bytes - rows.values().stream().mapToLong(ReadFallbacks::size).sum();
-    for (LaneSeek lane : withRows(lanes.stream().filter(one -> !isPlain(one)).toList())) {
+    long left = bytes - rows.values().stream().mapToLong(ReadFallbacks::bodyBytes).sum();
+    for (LaneSeek lane :
+        findLanesWithRows(lanes.stream().filter(one -> !readsWholeLane(one)).toList())) {
       List<OutboxRow> page = left > 0 ? readPage(lane, left) : List.of();
       if (left <= 0 || !page.isEmpty()) {
         rows.put(lane.lease(), page);
       }
-      left -= size(page);
+      left -= bodyBytes(page);
     }
     Map<LaneLease, Long> sums = new HashMap<>();
     for (LaneSeek lane : lanes) {
       if (lane.needsSum(rows)) {
-        sums.put(lane.lease(), sumUnknown(lane));
+        sums.put(lane.lease(), sumUnknownIds(lane));
       }
     }
     return new LanePages(rows, sums);
   }
 
-  private static boolean isPlain(LaneSeek lane) {
+  private static boolean readsWholeLane(LaneSeek lane) {
     return lane.from() == 0 && lane.except().isEmpty();
   }
 
-  private static long size(List<OutboxRow> rows) {
+  private static long bodyBytes(List<OutboxRow> rows) {
     return rows.stream().mapToLong(row -> row.message().body().length).sum();
   }
 
   /** One call spares most lanes a read. A known first row is compared only once others follow. */
-  private List<LaneSeek> withRows(List<LaneSeek> lanes) {
+  private List<LaneSeek> findLanesWithRows(List<LaneSeek> lanes) {
     Map<LaneLease, Long> positions = new HashMap<>();
     for (LaneSeek lane : lanes) {
       boolean passed =
           lane.sum() != LaneSeek.Sum.ALWAYS && lane.read().known().containsKey(lane.from());
-      positions.put(lane.lease(), passed ? lane.from() : before(lane));
+      positions.put(lane.lease(), passed ? lane.from() : idBeforeStart(lane));
     }
     Set<LaneLease> filled = lanes.isEmpty() ? Set.of() : store.readAfter(positions, 1, 1).keySet();
     return lanes.stream().filter(lane -> filled.contains(lane.lease())).toList();
   }
 
-  private static long before(LaneSeek lane) {
+  private static long idBeforeStart(LaneSeek lane) {
     return Math.max(0, lane.from() - 1);
   }
 
   private List<OutboxRow> readPage(LaneSeek lane, long bytes) {
     LaneRead read = lane.remainder();
     int most = read.known().size() + read.most();
-    List<OutboxRow> page = fetch(lane, most, Math.max(bytes, bytes + read.knownBytes()));
+    List<OutboxRow> page = fetchRows(lane, most, Math.max(bytes, bytes + read.knownBytes()));
     int asked = 0;
     while (page.size() >= Math.max(1, asked) && page.stream().allMatch(read::knows)) {
       asked = page.size() + 1; // known rows may have used up the bytes
-      page = fetch(lane, asked, Long.MAX_VALUE);
+      page = fetchRows(lane, asked, Long.MAX_VALUE);
     }
     return page.stream().filter(row -> !read.knows(row)).limit(read.most()).toList();
   }
 
-  private List<OutboxRow> fetch(LaneSeek lane, int most, long bytes) {
+  private List<OutboxRow> fetchRows(LaneSeek lane, int most, long bytes) {
     return lane.except().isEmpty()
-        ? readAfter(lane.lease(), before(lane), most, bytes)
-        : store.readExcept(lane.lease(), lane.except(), before(lane), most, bytes);
+        ? readAfter(lane.lease(), idBeforeStart(lane), most, bytes)
+        : store.readExcept(lane.lease(), lane.except(), idBeforeStart(lane), most, bytes);
   }
 
   private List<OutboxRow> readAfter(LaneLease lease, long id, int most, long bytes) {
@@ -95,7 +96,7 @@ final class ReadFallbacks {
   }
 
   /** Known rows only vanish, so those that exist before and after a sum were part of it. */
-  private long sumUnknown(LaneSeek lane) {
+  private long sumUnknownIds(LaneSeek lane) {
     List<Long> existing = findExisting(lane.lease(), lane.knownBefore());
     while (true) {
       long sum = store.sumOfIds(lane.lease(), lane.from());
@@ -112,8 +113,9 @@ final class ReadFallbacks {
     List<Long> listed = List.of();
     for (long id : ascending) {
       if (listed.isEmpty() || id > listed.get(listed.size() - 1)) {
-        int most = Math.min(LISTED_ROWS, ascending.size());
-        listed = readAfter(lease, id - 1, most, LISTED_BYTES).stream().map(OutboxRow::id).toList();
+        int most = Math.min(MAX_LOOKUP_ROWS, ascending.size());
+        listed =
+            readAfter(lease, id - 1, most, MAX_LOOKUP_BYTES).stream().map(OutboxRow::id).toList();
       }
       if (listed.contains(id)) {
         existing.add(id);
@@ -146,7 +148,7 @@ final class ReadFallbacks {
       }
       List<OutboxRow> fresh =
           rows.stream().filter(row -> !lane.knows(row)).limit(lane.most()).toList();
-      left -= size(fresh);
+      left -= bodyBytes(fresh);
       if (rows.isEmpty() || !fresh.isEmpty()) {
         unknown.put(lane.lease(), fresh);
       }
@@ -163,7 +165,7 @@ final class ReadFallbacks {
     for (LaneLease lease : leases) {
       if (ready.contains(lease.lane())) {
         List<OutboxRow> rows = left > 0 ? store.read(lease, most, left) : List.of();
-        left -= size(rows);
+        left -= bodyBytes(rows);
         first.put(lease, rows);
       }
     }

@@ -32,6 +32,6 @@ public record BatchResult(List<SendResult> results) {
   public String toString() {
     List<SendResult> unconfirmed = unconfirmed();
     return "BatchResult[confirmed=%s, unconfirmed=%s]"
-        .formatted(results.size() - unconfirmed.size(), UserText.listed(unconfirmed));
+        .formatted(results.size() - unconfirmed.size(), UserText.formatList(unconfirmed));
   }
 }

@@ -46,12 +46,12 @@ public final class EpochFolder implements EpochStore {
   @Override
   @SuppressWarnings("try") // the file lock only needs to be held
   public synchronized OptionalLong begin(String source, long epoch) {
-    String name = name(source);
+    String name = toFileName(source);
     try (FileChannel guard = FileChannel.open(folder.resolve(name + ".lock"), CREATE, WRITE);
         FileLock lock = guard.lock()) {
       Path file = folder.resolve(name);
-      OptionalLong before = read(file);
-      write(file, Long.toHexString(epoch));
+      OptionalLong before = readEpoch(file);
+      writeAtomically(file, Long.toHexString(epoch));
       return before;
     } catch (IOException e) {
       throw new UncheckedIOException(
@@ -60,14 +60,14 @@ public final class EpochFolder implements EpochStore {
   }
 
   /** A valid file name for a source of any characters and length. */
-  private static String name(String source) {
+  private static String toFileName(String source) {
     String name = HexFormat.of().formatHex(source.getBytes(UTF_8));
     return name.length() <= MAX_NAME_LENGTH
         ? name
         : name.substring(0, MAX_NAME_LENGTH) + "-" + Integer.toHexString(source.hashCode());
   }
 
-  private static OptionalLong read(Path file) throws IOException {
+  private static OptionalLong readEpoch(Path file) throws IOException {
     if (!Files.exists(file)) {
       return OptionalLong.empty();
     }
@@ -84,7 +84,7 @@ public final class EpochFolder implements EpochStore {
   }
 
   /** Replaces the file atomically, with its content forced to disk. */
-  private static void write(Path file, String text) throws IOException {
+  private static void writeAtomically(Path file, String text) throws IOException {
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
     try (FileChannel out = FileChannel.open(fresh, CREATE, TRUNCATE_EXISTING, WRITE)) {
       ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(UTF_8));

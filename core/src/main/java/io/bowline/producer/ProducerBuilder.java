@@ -49,15 +49,15 @@ public final class ProducerBuilder {
   private MessageIds ids = UuidV7Ids.system();
   private Retry retry = Retry.forever().backoff(Duration.ofMillis(50), Duration.ofSeconds(5));
   private Duration deadline = DEFAULT_DEADLINE;
-  private boolean deadlineFixed;
+  private boolean deadlineSetByUser;
   private Duration maxBlock = DEFAULT_MAX_BLOCK;
   private Window window = new Window(DEFAULT_WINDOW_MESSAGES, DEFAULT_WINDOW_BYTES);
-  private boolean windowBytesFixed;
+  private boolean windowBytesSetByUser;
   private Order order = Order.STRICT;
   private boolean orderPerLane;
-  private Duration watermarks = Duration.ZERO;
-  private EpochStore epochs = new RecentEpochs();
-  private @Nullable SentTo sent;
+  private Duration watermarkInterval = Duration.ZERO;
+  private EpochStore epochStore = new RecentEpochs();
+  private @Nullable SentTo sentLogSettings;
   private @Nullable KeySequences sequences;
   private MessageInterceptors interceptors = MessageInterceptors.NONE;
 
@@ -69,7 +69,7 @@ public final class ProducerBuilder {
    */
   public ProducerBuilder(Connected broker, String source) {
     this.broker = broker;
-    this.source = Names.required("source", source);
+    this.source = Names.requireNonBlank("source", source);
   }
 
   /** The stable name of the producer. */
@@ -138,7 +138,7 @@ public final class ProducerBuilder {
    */
   public ProducerBuilder deadline(Duration deadline) {
     this.deadline = Objects.requireNonNull(deadline);
-    deadlineFixed = true;
+    deadlineSetByUser = true;
     return this;
   }
 
@@ -164,7 +164,7 @@ public final class ProducerBuilder {
    */
   public ProducerBuilder window(int messages, long bytes) {
     this.window = new Window(messages, bytes);
-    this.windowBytesFixed = true;
+    this.windowBytesSetByUser = true;
     return this;
   }
 
@@ -215,7 +215,7 @@ public final class ProducerBuilder {
    * @throws IllegalArgumentException unless it is from 10 ms to 1 h
    */
   public ProducerBuilder watermarks(Duration every) {
-    this.watermarks = checkedInterval("Watermarks are", every);
+    this.watermarkInterval = requireValidInterval("Watermarks are", every);
     return this;
   }
 
@@ -228,7 +228,8 @@ public final class ProducerBuilder {
    * @throws IllegalArgumentException unless it is from 10 ms to 1 h
    */
   public ProducerBuilder sentLog(SentLog log, Duration every) {
-    this.sent = new SentTo(Objects.requireNonNull(log), checkedInterval("What was sent is", every));
+    this.sentLogSettings =
+        new SentTo(Objects.requireNonNull(log), requireValidInterval("What was sent is", every));
     return this;
   }
 
@@ -250,7 +251,7 @@ public final class ProducerBuilder {
    * the outbox and not to its relay's producer. The default is none.
    */
   public ProducerBuilder intercept(MessageInterceptor interceptor) {
-    this.interceptors = interceptors.and(interceptor);
+    this.interceptors = interceptors.followedBy(interceptor);
     return this;
   }
 
@@ -274,7 +275,7 @@ public final class ProducerBuilder {
     return orderPerLane;
   }
 
-  private static Duration checkedInterval(String what, Duration every) {
+  private static Duration requireValidInterval(String what, Duration every) {
     if (every.compareTo(SHORTEST_INTERVAL) < 0 || every.compareTo(LONGEST_INTERVAL) > 0) {
       throw new IllegalArgumentException(
           what
@@ -295,14 +296,14 @@ public final class ProducerBuilder {
    * Bowline}.
    */
   public ProducerBuilder epochs(EpochStore epochs) {
-    this.epochs = Objects.requireNonNull(epochs);
+    this.epochStore = Objects.requireNonNull(epochs);
     return this;
   }
 
   /**
    * Opens the producer, with a new epoch.
    *
-   * @throws RuntimeException if the {@link #epochs} cannot be stored
+   * @throws RuntimeException if the {@link #epochStore} cannot be stored
    * @throws IllegalArgumentException if the {@link #deadline} was set shorter than the confirm
    *     timeout
    */
@@ -310,7 +311,8 @@ public final class ProducerBuilder {
     Duration confirmTimeout = broker.config().confirmTimeout();
     // Two attempts that time out, and the wait between them.
     Duration withRetry = confirmTimeout.multipliedBy(3);
-    Duration effective = deadlineFixed || deadline.compareTo(withRetry) >= 0 ? deadline : withRetry;
+    Duration effective =
+        deadlineSetByUser || deadline.compareTo(withRetry) >= 0 ? deadline : withRetry;
     if (effective.compareTo(confirmTimeout) < 0) {
       throw new IllegalArgumentException(
           "The deadline of a send, "
@@ -320,21 +322,21 @@ public final class ProducerBuilder {
               + ": lengthen the one or shorten the other");
     }
     ReliableProducer producer =
-        open(
+        openEngine(
             new ProducerSettings(
                 source,
                 ids,
                 retry,
                 effective,
-                deadlineFixed,
+                deadlineSetByUser,
                 confirmTimeout,
                 maxBlock,
                 window,
-                windowBytesFixed,
+                windowBytesSetByUser,
                 order,
                 orderPerLane,
-                watermarks,
-                sent,
+                watermarkInterval,
+                sentLogSettings,
                 sequences,
                 false));
     broker.opened().accept(producer);
@@ -351,7 +353,7 @@ public final class ProducerBuilder {
   @Internal
   @SuppressWarnings("exports")
   public RelayProducer openForRelay(Retry retries, boolean numbered) {
-    return open(
+    return openEngine(
         new ProducerSettings(
             source,
             ids,
@@ -361,17 +363,17 @@ public final class ProducerBuilder {
             broker.config().confirmTimeout(),
             maxBlock,
             window,
-            windowBytesFixed,
+            windowBytesSetByUser,
             Order.STRICT,
             false,
-            watermarks,
-            sent,
+            watermarkInterval,
+            sentLogSettings,
             numbered ? null : sequences,
             numbered));
   }
 
-  private SendEngine open(ProducerSettings settings) {
-    ProducerInstance instance = ProducerInstance.begin(source, epochs, broker.machine());
+  private SendEngine openEngine(ProducerSettings settings) {
+    ProducerInstance instance = ProducerInstance.begin(source, epochStore, broker.machine());
     return new SendEngine(broker, settings, instance, interceptors);
   }
 }

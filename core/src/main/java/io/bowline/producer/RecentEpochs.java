@@ -13,19 +13,19 @@ public final class RecentEpochs implements EpochStore {
   /** The most sources; the one closed longest ago is forgotten first. */
   static final int MAX_SOURCES = 1_000;
 
-  private final Map<String, Long> closed = new BoundedMap<>(MAX_SOURCES);
+  private final Map<String, Long> closedEpochBySource = new BoundedMap<>(MAX_SOURCES);
 
   /** An empty store. */
   public RecentEpochs() {}
 
   @Override
   public synchronized OptionalLong begin(String source, long epoch) {
-    Long before = closed.remove(source);
+    Long before = closedEpochBySource.remove(source);
     return before == null ? OptionalLong.empty() : OptionalLong.of(before);
   }
 
   @Override
   public synchronized void end(String source, long epoch) {
-    closed.merge(source, epoch, Math::max);
+    closedEpochBySource.merge(source, epoch, Math::max);
   }
 }

@@ -32,14 +32,14 @@ public final class SendContext extends SenderContext<Map<String, String>> {
 
   /** Creates the context of one send. The message must already have its id. */
   public SendContext(Sender sender, Message message) {
-    super(SendContext::set, Kind.PRODUCER);
+    super(SendContext::putHeader, Kind.PRODUCER);
     this.sender = sender;
     this.message = message;
     setCarrier(new LinkedHashMap<>());
     setRemoteServiceName(sender.system);
   }
 
-  private static void set(@Nullable Map<String, String> headers, String name, String value) {
+  private static void putHeader(@Nullable Map<String, String> headers, String name, String value) {
     if (headers != null) {
       headers.put(name, value);
     }

@@ -25,6 +25,6 @@ public record SendReport(long confirmed, long rejected, long unknown, List<SendR
   @Override
   public String toString() {
     return "SendReport[confirmed=%s, rejected=%s, unknown=%s, closing=%s]"
-        .formatted(confirmed, rejected, unknown, UserText.listed(closing));
+        .formatted(confirmed, rejected, unknown, UserText.formatList(closing));
   }
 }

@@ -32,7 +32,7 @@ public final class ReplayBuilder {
   /** The default {@link #maxReplays}: 3. */
   public static final int DEFAULT_MAX_REPLAYS = 3;
 
-  /** The default {@link #quiet}: 10 s. */
+  /** The default {@link #quietTime}: 10 s. */
   public static final Duration DEFAULT_QUIET = Duration.ofSeconds(10);
 
   /**
@@ -56,15 +56,15 @@ public final class ReplayBuilder {
   private final String group;
   private final Criteria criteria = new Criteria();
   private boolean onlyToGroup;
-  private byte @Nullable [] body;
-  private boolean join;
-  private String who = ChangeLog.processUser();
-  private Consumer<ReplayProgress> progress = step -> {};
-  private @Nullable Consumer<ReplayReport.Entry> results;
-  private int limit = Integer.MAX_VALUE;
+  private byte @Nullable [] correctedBody;
+  private boolean mayJoinUnknownGroup;
+  private String operatorName = ChangeLog.processUser();
+  private Consumer<ReplayProgress> progressListener = step -> {};
+  private @Nullable Consumer<ReplayReport.Entry> resultListener;
+  private int maxLetters = Integer.MAX_VALUE;
   private int maxReplays = DEFAULT_MAX_REPLAYS;
   private boolean dryRun;
-  private Duration quiet = DEFAULT_QUIET;
+  private Duration quietTime = DEFAULT_QUIET;
 
   /**
    * A builder over an open transport; users get one from {@code Bowline.replay(topic, group)}.
@@ -75,8 +75,8 @@ public final class ReplayBuilder {
    */
   public ReplayBuilder(Connected broker, String topic, String group) {
     this.broker = broker;
-    this.topic = Names.required("dead-letter topic", topic);
-    this.group = Names.required("group", group);
+    this.topic = Names.requireNonBlank("dead-letter topic", topic);
+    this.group = Names.requireNonBlank("group", group);
   }
 
   /**
@@ -90,19 +90,19 @@ public final class ReplayBuilder {
 
   /** Selects all dead letters of the group. */
   public ReplayBuilder all() {
-    criteria.all();
+    criteria.selectAll();
     return this;
   }
 
   /** Selects dead letters with these message ids. */
   public ReplayBuilder ids(Set<String> ids) {
-    criteria.ids(Set.copyOf(ids));
+    criteria.selectIds(Set.copyOf(ids));
     return this;
   }
 
   /** Selects dead letters with this key. */
   public ReplayBuilder key(String key) {
-    criteria.key(Objects.requireNonNull(key));
+    criteria.selectKey(Objects.requireNonNull(key));
     return this;
   }
 
@@ -113,7 +113,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder cause(String cause) {
-    criteria.cause(Names.required("cause", cause));
+    criteria.selectCause(Names.requireNonBlank("cause", cause));
     return this;
   }
 
@@ -123,7 +123,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder reason(String part) {
-    criteria.reason(Names.required("part of the reason", part));
+    criteria.selectReasonContaining(Names.requireNonBlank("part of the reason", part));
     return this;
   }
 
@@ -131,13 +131,13 @@ public final class ReplayBuilder {
    * Selects the messages that were dead-lettered at this time or later, by their consumer's clock.
    */
   public ReplayBuilder since(Instant from) {
-    criteria.since(Objects.requireNonNull(from));
+    criteria.selectSince(Objects.requireNonNull(from));
     return this;
   }
 
   /** Selects the messages that were dead-lettered before this time, by their consumer's clock. */
   public ReplayBuilder until(Instant to) {
-    criteria.until(Objects.requireNonNull(to));
+    criteria.selectUntil(Objects.requireNonNull(to));
     return this;
   }
 
@@ -147,7 +147,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder topic(String original) {
-    criteria.topic(Names.required("topic", original));
+    criteria.selectOriginalTopic(Names.requireNonBlank("topic", original));
     return this;
   }
 
@@ -157,7 +157,7 @@ public final class ReplayBuilder {
    * selections are applied first, and only they save a run from writing back the rest.
    */
   public ReplayBuilder where(Predicate<Received> choice) {
-    criteria.where(Objects.requireNonNull(choice));
+    criteria.selectWhere(Objects.requireNonNull(choice));
     return this;
   }
 
@@ -176,7 +176,7 @@ public final class ReplayBuilder {
    * key and headers stay. The array is not copied. The default is the original body.
    */
   public ReplayBuilder body(byte[] corrected) {
-    this.body = Objects.requireNonNull(corrected);
+    this.correctedBody = Objects.requireNonNull(corrected);
     return this;
   }
 
@@ -187,7 +187,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder by(String who) {
-    this.who = Names.required("name of the operator", who);
+    this.operatorName = Names.requireNonBlank("name of the operator", who);
     return this;
   }
 
@@ -196,7 +196,7 @@ public final class ReplayBuilder {
    * {@linkplain #reader reading group} may then be created. The default is off.
    */
   public ReplayBuilder join() {
-    this.join = true;
+    this.mayJoinUnknownGroup = true;
     return this;
   }
 
@@ -205,7 +205,7 @@ public final class ReplayBuilder {
    * default is none.
    */
   public ReplayBuilder onProgress(Consumer<ReplayProgress> listener) {
-    this.progress = Objects.requireNonNull(listener);
+    this.progressListener = Objects.requireNonNull(listener);
     return this;
   }
 
@@ -214,7 +214,7 @@ public final class ReplayBuilder {
    * ReplayReport#MAX_ENTRIES}. If the listener throws, the run ends. The default is none.
    */
   public ReplayBuilder onResult(Consumer<ReplayReport.Entry> listener) {
-    this.results = Objects.requireNonNull(listener);
+    this.resultListener = Objects.requireNonNull(listener);
     return this;
   }
 
@@ -223,7 +223,7 @@ public final class ReplayBuilder {
    * limit.
    */
   public ReplayBuilder limit(int letters) {
-    this.limit = positive("limit of letters", letters);
+    this.maxLetters = requirePositive("limit of letters", letters);
     return this;
   }
 
@@ -232,14 +232,14 @@ public final class ReplayBuilder {
    * dead letters. The header {@link DeadLetterHeaders#REPLAYS} counts it.
    */
   public ReplayBuilder maxReplays(int times) {
-    this.maxReplays = positive("limit of replays", times);
+    this.maxReplays = requirePositive("limit of replays", times);
     return this;
   }
 
   /**
    * Sends and acknowledges nothing, and reports what a replay or discard would do. The default is
    * off. Where it would have to create the {@linkplain #reader reading group}, it is refused unless
-   * you {@link #join}.
+   * you {@link #mayJoinUnknownGroup}.
    *
    * <p>On RabbitMQ it must join the reading group. It sees no more than the broker delivers without
    * acknowledgements, and ends with {@link ReplayReport.End#TROUBLE} if there are more. It counts
@@ -256,7 +256,7 @@ public final class ReplayBuilder {
    * The default is 10 s.
    */
   public ReplayBuilder quiet(Duration longest) {
-    this.quiet = Objects.requireNonNull(longest);
+    this.quietTime = Objects.requireNonNull(longest);
     return this;
   }
 
@@ -266,7 +266,8 @@ public final class ReplayBuilder {
    * @throws TransportException as {@link #read}
    */
   public DeadLetterSummary summary(Duration timeout) {
-    return letters(new Change(false, false, null), timeout, !join).summary();
+    return createGroupLetters(new Change(false, false, null), timeout, !mayJoinUnknownGroup)
+        .summary();
   }
 
   /**
@@ -281,10 +282,11 @@ public final class ReplayBuilder {
    * @return the summary of what the reader received; check that it is {@linkplain
    *     DeadLetterSummary#complete complete}
    * @throws TransportException if the dead-letter topic does not exist or cannot be read, if a dry
-   *     run is refused, or if the group is not known, unless you {@link #join}
+   *     run is refused, or if the group is not known, unless you {@link #mayJoinUnknownGroup}
    */
   public DeadLetterSummary read(Duration timeout, Consumer<Received> reader) {
-    return letters(new Change(false, false, null), timeout, !join).read(reader);
+    return createGroupLetters(new Change(false, false, null), timeout, !mayJoinUnknownGroup)
+        .read(reader);
   }
 
   /**
@@ -305,12 +307,13 @@ public final class ReplayBuilder {
    */
   public DiscardReport discard(Duration timeout, Consumer<String> ids) {
     requireSelection("discard");
-    if (body != null || onlyToGroup || results != null) {
+    if (correctedBody != null || onlyToGroup || resultListener != null) {
       throw new IllegalStateException(
           "A discard sends nothing: leave out body(…), onlyToGroup() and onResult(…), or call"
               + " run(…)");
     }
-    return letters(new Change(true, false, null), timeout, !join).discard(who, ids);
+    return createGroupLetters(new Change(true, false, null), timeout, !mayJoinUnknownGroup)
+        .discard(operatorName, ids);
   }
 
   /**
@@ -323,18 +326,19 @@ public final class ReplayBuilder {
    * with {@link ReplayReport.End#TROUBLE}, at a second interrupt, or after 30 s or the quiet time
    * without progress, whichever is longer.
    *
-   * @throws IllegalStateException if nothing was selected, or a {@link #body} is not for one id
+   * @throws IllegalStateException if nothing was selected, or a {@link #correctedBody} is not for
+   *     one id
    * @throws TransportException if the dead-letter topic does not exist or cannot be read, or if a
    *     {@linkplain #dryRun dry run} is refused
    */
   public ReplayReport run(Duration timeout) {
     requireSelection("replay");
-    if (body != null && !criteria.namesOneId()) {
+    if (correctedBody != null && !criteria.namesOneId()) {
       throw new IllegalStateException(
           "A corrected body is for one message: select it with ids(Set.of(id))");
     }
-    return letters(new Change(false, onlyToGroup, body), timeout, false)
-        .replay(who, results == null ? entry -> {} : results);
+    return createGroupLetters(new Change(false, onlyToGroup, correctedBody), timeout, false)
+        .replay(operatorName, resultListener == null ? entry -> {} : resultListener);
   }
 
   private void requireSelection(String action) {
@@ -345,17 +349,25 @@ public final class ReplayBuilder {
     }
   }
 
-  private GroupLetters letters(Change change, Duration timeout, boolean needsCount) {
+  private GroupLetters createGroupLetters(Change change, Duration timeout, boolean needsCount) {
     Selection selection =
         new Selection(UuidV7Ids.system().next(), topic, group, criteria, maxReplays, change);
-    Duration arrivalTimeout = quiet.compareTo(ARRIVAL_TIMEOUT) > 0 ? quiet : ARRIVAL_TIMEOUT;
+    Duration arrivalTimeout =
+        quietTime.compareTo(ARRIVAL_TIMEOUT) > 0 ? quietTime : ARRIVAL_TIMEOUT;
     ReplayLimits limits =
         new ReplayLimits(
-            limit, dryRun, timeout, quiet, arrivalTimeout, MAX_DRY_RUN_LETTERS, needsCount, !join);
-    return new GroupLetters(broker, selection, limits, progress);
+            maxLetters,
+            dryRun,
+            timeout,
+            quietTime,
+            arrivalTimeout,
+            MAX_DRY_RUN_LETTERS,
+            needsCount,
+            !mayJoinUnknownGroup);
+    return new GroupLetters(broker, selection, limits, progressListener);
   }
 
-  private static int positive(String what, int value) {
+  private static int requirePositive(String what, int value) {
     if (value < 1) {
       throw new IllegalArgumentException("A " + what + " is at least 1, but it was " + value);
     }

@@ -54,8 +54,8 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
      * @throws IllegalArgumentException if a name is blank, or the time ends before it begins
      */
     public Scope {
-      Names.required("topic", topic);
-      Names.required("group", group);
+      Names.requireNonBlank("topic", topic);
+      Names.requireNonBlank("group", group);
       if (to.isBefore(from)) {
         throw new IllegalArgumentException(
             "A time begins before it ends, but it was from " + from + " to " + to);
@@ -67,13 +67,13 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
    * The numbers of a chain's last mark before the report's period, and of its last mark within it.
    */
   private static final class Stretch {
-    long before;
-    long last;
+    long numberBeforePeriod;
+    long lastNumber;
 
     void add(SentMark mark, Instant from) {
-      last = Math.max(last, mark.number());
+      lastNumber = Math.max(lastNumber, mark.number());
       if (mark.at().isBefore(from)) {
-        before = Math.max(before, mark.number());
+        numberBeforePeriod = Math.max(numberBeforePeriod, mark.number());
       }
     }
   }
@@ -96,10 +96,11 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     Set<Integer> unaccounted = new HashSet<>();
     stretches.forEach(
         (chain, stretch) -> {
-          NumberSet numbers = NumberSet.between(stretch.before + 1, stretch.last);
-          ChainAccount account = ChainAccount.of(numbers, state(chain, states));
+          NumberSet numbers = NumberSet.between(stretch.numberBeforePeriod + 1, stretch.lastNumber);
+          ChainAccount account = ChainAccount.of(numbers, findChainState(chain, states));
           if (numbers.cardinality() > 0) {
-            bySource.merge(chain.source(), of(chain, numbers, account), GapReport::both);
+            bySource.merge(
+                chain.source(), toSourceReport(chain, numbers, account), GapReport::mergeReports);
           }
           if (account.open().cardinality() + account.unverified().cardinality() > 0) {
             unaccounted.add(chain.lane());
@@ -109,13 +110,13 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
       // Messages are sent before their loss is noticed, by any length of time.
       boolean noticedLater = loss.since().isAfter(scope.to);
       if (noticedLater ? unaccounted.contains(loss.lane()) : !loss.since().isBefore(scope.from)) {
-        bySource.merge(loss.source(), of(loss), GapReport::both);
+        bySource.merge(loss.source(), toSourceReport(loss), GapReport::mergeReports);
       }
     }
     return new GapReport(scope, List.copyOf(bySource.values()));
   }
 
-  private static @Nullable ChainState state(
+  private static @Nullable ChainState findChainState(
       SentChain chain, Map<Integer, List<ChainState>> states) {
     return states.getOrDefault(chain.lane(), List.of()).stream()
         .filter(state -> state.epoch() == chain.epoch() && state.source().equals(chain.source()))
@@ -123,7 +124,8 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
         .orElse(null);
   }
 
-  private static SourceReport of(SentChain chain, NumberSet numbers, ChainAccount account) {
+  private static SourceReport toSourceReport(
+      SentChain chain, NumberSet numbers, ChainAccount account) {
     List<Missing> missing = new ArrayList<>();
     if (account.missing().cardinality() > 0) {
       missing.add(
@@ -133,7 +135,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     return new SourceReport(chain.source(), sent, Counts.of(account), missing);
   }
 
-  private static SourceReport of(Gap loss) {
+  private static SourceReport toSourceReport(Gap loss) {
     List<Range> numbers = loss.to() == 0 ? List.of() : List.of(new Range(loss.from(), loss.to()));
     return new SourceReport(
         loss.source(),
@@ -142,7 +144,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
         List.of(new Missing(loss.lane(), loss.epoch(), numbers, List.of())));
   }
 
-  private static SourceReport both(SourceReport one, SourceReport two) {
+  private static SourceReport mergeReports(SourceReport one, SourceReport two) {
     List<Missing> missing = new ArrayList<>(one.missing());
     missing.addAll(two.missing());
     missing.sort(Comparator.comparingLong(Missing::epoch).thenComparingInt(Missing::lane));
@@ -156,7 +158,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
    * ones prove that nothing was lost.
    */
   public boolean isComplete() {
-    return ReportText.unchecked(this).isEmpty();
+    return ReportText.describeUnchecked(this).isEmpty();
   }
 
   /** Whether anything is known to be missing; see also {@link #isComplete}. */

@@ -19,7 +19,7 @@ public final class InMemorySentLog implements SentLog {
   /** How many chains are kept; the oldest one is dropped first. */
   public static final int MAX_CHAINS = 10_000;
 
-  private final Map<SentChain, NavigableMap<Instant, Long>> chains = new LinkedHashMap<>();
+  private final Map<SentChain, NavigableMap<Instant, Long>> marksByChain = new LinkedHashMap<>();
 
   /** An empty log. */
   public InMemorySentLog() {}
@@ -28,14 +28,14 @@ public final class InMemorySentLog implements SentLog {
   public synchronized void add(List<SentMark> marks) {
     for (SentMark mark : marks) {
       NavigableMap<Instant, Long> numbers =
-          chains.computeIfAbsent(mark.chain(), fresh -> new TreeMap<>());
+          marksByChain.computeIfAbsent(mark.chain(), fresh -> new TreeMap<>());
       numbers.merge(mark.at(), mark.number(), Math::max);
       if (numbers.size() > MAX_MARKS_OF_CHAIN) {
         numbers.pollFirstEntry();
       }
     }
-    Iterator<SentChain> oldestFirst = chains.keySet().iterator();
-    while (chains.size() > MAX_CHAINS) {
+    Iterator<SentChain> oldestFirst = marksByChain.keySet().iterator();
+    while (marksByChain.size() > MAX_CHAINS) {
       oldestFirst.next();
       oldestFirst.remove();
     }
@@ -44,7 +44,7 @@ public final class InMemorySentLog implements SentLog {
   @Override
   public synchronized List<SentMark> read(String topic, Instant from, Instant to) {
     List<SentMark> read = new ArrayList<>();
-    chains.forEach(
+    marksByChain.forEach(
         (chain, numbers) -> {
           if (chain.topic().equals(topic)) {
             Instant before = numbers.lowerKey(from);

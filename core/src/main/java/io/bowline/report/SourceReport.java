@@ -81,7 +81,7 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
     @Override
     public String toString() {
       return "Missing[lane=%s, epoch=%s, numbers=%s, keys=%s]"
-          .formatted(lane, epoch, UserText.listed(numbers), UserText.listed(keys));
+          .formatted(lane, epoch, UserText.formatList(numbers), UserText.formatList(keys));
     }
   }
 
@@ -89,6 +89,6 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
   @Override
   public String toString() {
     return "SourceReport[source=%s, sent=%s, counts=%s, missing=%s]"
-        .formatted(source, sent, counts, UserText.listed(missing));
+        .formatted(source, sent, counts, UserText.formatList(missing));
   }
 }

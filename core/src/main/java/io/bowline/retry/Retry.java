@@ -27,7 +27,7 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
   /** The default jitter: a fifth. */
   public static final double DEFAULT_JITTER = 0.2;
 
-  private static final Duration LONGEST_COUNTED = Duration.ofDays(3_650);
+  private static final Duration MAX_COUNTED_DELAY = Duration.ofDays(3_650);
 
   /**
    * Validates the limit, the delays and the jitter.
@@ -84,11 +84,12 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
 
   /** The delay after this many failed attempts; {@code attempts >= 1}. */
   public Duration delayAfter(int attempts, RandomGenerator random) {
-    return Duration.ofNanos((long) (fullDelay(attempts) * (1 - jitter * random.nextDouble())));
+    return Duration.ofNanos(
+        (long) (delayNanosWithoutJitter(attempts) * (1 - jitter * random.nextDouble())));
   }
 
   /** The delay in nanoseconds, without jitter. */
-  private double fullDelay(int attempts) {
+  private double delayNanosWithoutJitter(int attempts) {
     return Math.min(
         SteadyClock.nanos(first) * Math.pow(2, attempts - 1.0),
         (double) SteadyClock.nanos(longest));
@@ -100,9 +101,9 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
    */
   public Duration longestWait(int attempts) {
     Duration all = Duration.ZERO;
-    Duration most = longest.compareTo(LONGEST_COUNTED) < 0 ? longest : LONGEST_COUNTED;
+    Duration most = longest.compareTo(MAX_COUNTED_DELAY) < 0 ? longest : MAX_COUNTED_DELAY;
     for (int failed = 1; failed < attempts; failed++) {
-      Duration next = Duration.ofNanos((long) fullDelay(failed));
+      Duration next = Duration.ofNanos((long) delayNanosWithoutJitter(failed));
       if (next.compareTo(most) >= 0) {
         return all.plus(most.multipliedBy((long) attempts - failed));
       }

@@ -20,7 +20,7 @@ public final class SteadyClock extends Clock {
   private static final Duration CENTURY = Duration.ofDays(36_525);
 
   private final Instant start;
-  private final LongSupplier counter;
+  private final LongSupplier nanoCounter;
   private final long startNanos;
 
   /** Starts at this clock's time. */
@@ -31,7 +31,7 @@ public final class SteadyClock extends Clock {
   /** Starts at this instant and continues by this counter of nanoseconds. */
   public SteadyClock(Instant start, LongSupplier counter) {
     this.start = start;
-    this.counter = counter;
+    this.nanoCounter = counter;
     startNanos = counter.getAsLong();
   }
 
@@ -48,7 +48,7 @@ public final class SteadyClock extends Clock {
 
   /** Nanoseconds since this clock was created: measures durations without allocating. */
   public long nanos() {
-    return counter.getAsLong() - startNanos;
+    return nanoCounter.getAsLong() - startNanos;
   }
 
   @Override

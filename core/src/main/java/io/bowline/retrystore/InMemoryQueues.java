@@ -25,10 +25,10 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   private final Clock clock;
   private final Map<Integer, Lane> lanes = new HashMap<>();
   private final Map<String, Queue> queues = new LinkedHashMap<>();
-  private long rows;
+  private long lastRowNumber;
 
   private static final class Lane {
-    long claim;
+    long claimNumber;
     long version;
   }
 
@@ -36,34 +36,34 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     final String id;
     final int lane;
     final @Nullable String key;
-    final long entered;
+    final long createdAtVersion;
     final TreeMap<Long, StoredMessage> messages = new TreeMap<>();
-    Optional<Instant> due = Optional.empty();
+    Optional<Instant> dueAt = Optional.empty();
     String reason = "";
-    OptionalLong token = OptionalLong.empty();
+    OptionalLong leaseToken = OptionalLong.empty();
 
-    Queue(String id, int lane, @Nullable String key, long entered) {
+    Queue(String id, int lane, @Nullable String key, long createdAtVersion) {
       this.id = id;
       this.lane = lane;
       this.key = key;
-      this.entered = entered;
+      this.createdAtVersion = createdAtVersion;
     }
 
-    StoredMessage first() {
+    StoredMessage firstMessage() {
       return messages.firstEntry().getValue();
     }
 
-    void release(Wait wait, Instant now) {
-      due = wait.delay().map(now::plus);
+    void releaseLease(Wait wait, Instant now) {
+      dueAt = wait.delay().map(now::plus);
       reason = wait.reason();
-      token = OptionalLong.empty();
+      leaseToken = OptionalLong.empty();
     }
 
     boolean isRunning(Instant now) {
-      return token.isPresent() && due.orElseThrow().isAfter(now);
+      return leaseToken.isPresent() && dueAt.orElseThrow().isAfter(now);
     }
 
-    void count(long row, int attempts, int deferrals) {
+    void setAttemptCounts(long row, int attempts, int deferrals) {
       messages.computeIfPresent(
           row,
           (same, was) ->
@@ -92,7 +92,7 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
       }
     }
 
-    void change(String messageId, UnaryOperator<StoredMessage> change) {
+    void changeMessagesWithId(String messageId, UnaryOperator<StoredMessage> change) {
       messages.replaceAll(
           (row, was) -> was.content().id().equals(messageId) ? change.apply(was) : was);
     }
@@ -109,18 +109,18 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   @Override
   public synchronized LaneKeys claim(int lane) {
     Lane claimed = lanes.computeIfAbsent(lane, any -> new Lane());
-    claimed.claim++;
+    claimed.claimNumber++;
     return keysOf(lane, claimed, NO_VERSION);
   }
 
   private LaneKeys keysOf(int lane, Lane state, long after) {
     Set<String> keys = new HashSet<>();
     for (Queue queue : queues.values()) {
-      if (queue.lane == lane && queue.key != null && queue.entered > after) {
+      if (queue.lane == lane && queue.key != null && queue.createdAtVersion > after) {
         keys.add(queue.key);
       }
     }
-    return new LaneKeys(state.claim, state.version, keys);
+    return new LaneKeys(state.claimNumber, state.version, keys);
   }
 
   @Override
@@ -140,19 +140,19 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   public synchronized Optional<Set<String>> append(
       int lane, OptionalLong claim, List<Append> appends) {
     Lane state = lanes.get(lane);
-    if (state == null || claim.orElse(state.claim) != state.claim) {
+    if (state == null || claim.orElse(state.claimNumber) != state.claimNumber) {
       return Optional.empty();
     }
     Instant now = clock.instant();
     Set<String> missing = new HashSet<>();
     for (Append append : appends) {
       String key = append.key();
-      String id = key == null ? "alone " + ++rows : lane + " " + key;
+      String id = key == null ? "alone " + ++lastRowNumber : lane + " " + key;
       Queue queue = queues.get(id);
       Wait create = append.create();
       if (queue == null && create != null) {
         queue = new Queue(id, lane, key, ++state.version);
-        queue.release(create, now);
+        queue.releaseLease(create, now);
         queues.put(id, queue);
       }
       if (queue == null) {
@@ -160,7 +160,7 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
         continue;
       }
       for (StoredMessage.Content content : append.messages()) {
-        long row = ++rows;
+        long row = ++lastRowNumber;
         queue.messages.put(row, new StoredMessage(row, content, now, false, Optional.empty()));
       }
     }
@@ -172,7 +172,7 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     Instant now = clock.instant();
     List<Leased> leased = new ArrayList<>();
     long left = limits.bytes();
-    for (Queue queue : byDue().limit(limits.queues()).toList()) {
+    for (Queue queue : unparkedQueuesByDueTime().limit(limits.queues()).toList()) {
       List<StoredMessage> messages = new ArrayList<>();
       int most = queue.reason.isEmpty() ? limits.messagesOfQueue() : 1;
       for (StoredMessage message : queue.messages.values()) {
@@ -183,20 +183,20 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
         messages.add(message);
         left -= message.size();
       }
-      if (messages.isEmpty() || queue.due.orElseThrow().isAfter(now)) {
+      if (messages.isEmpty() || queue.dueAt.orElseThrow().isAfter(now)) {
         break;
       }
-      queue.token = OptionalLong.of(token);
-      queue.due = Optional.of(now.plus(term));
+      queue.leaseToken = OptionalLong.of(token);
+      queue.dueAt = Optional.of(now.plus(term));
       leased.add(new Leased(queue.id, queue.reason, messages));
     }
     return leased;
   }
 
-  private Stream<Queue> byDue() {
+  private Stream<Queue> unparkedQueuesByDueTime() {
     return queues.values().stream()
-        .filter(queue -> queue.due.isPresent())
-        .sorted(comparing(queue -> queue.due.orElseThrow()));
+        .filter(queue -> queue.dueAt.isPresent())
+        .sorted(comparing(queue -> queue.dueAt.orElseThrow()));
   }
 
   @Override
@@ -210,23 +210,24 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     Set<String> lost = new HashSet<>();
     for (Progress one : progress) {
       Queue queue = queues.get(one.id());
-      if (queue == null || !queue.token.equals(OptionalLong.of(one.token()))) {
+      if (queue == null || !queue.leaseToken.equals(OptionalLong.of(one.token()))) {
         lost.add(one.id());
       } else {
-        update(queue, one, toFront.get(one.id()), term);
+        applyProgress(queue, one, toFront.get(one.id()), term);
       }
     }
     return lost;
   }
 
-  private void update(Queue queue, Progress progress, @Nullable Long toFront, Duration term) {
+  private void applyProgress(
+      Queue queue, Progress progress, @Nullable Long toFront, Duration term) {
     progress.done().forEach(queue.messages::remove);
     progress
         .tried()
-        .forEach(tried -> queue.count(tried.row(), tried.attempts(), tried.deferrals()));
+        .forEach(tried -> queue.setAttemptCounts(tried.row(), tried.attempts(), tried.deferrals()));
     String deadLettered = progress.deadLettered();
     if (deadLettered != null) {
-      queue.change(deadLettered, InMemoryQueues::skipped);
+      queue.changeMessagesWithId(deadLettered, InMemoryQueues::asSkipped);
     }
     if (toFront != null) {
       queue.moveToFront(toFront);
@@ -235,13 +236,13 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     if (queue.messages.isEmpty()) {
       queues.remove(queue.id);
     } else if (release == null) {
-      queue.due = Optional.of(clock.instant().plus(term));
+      queue.dueAt = Optional.of(clock.instant().plus(term));
     } else {
-      queue.release(release, clock.instant());
+      queue.releaseLease(release, clock.instant());
     }
   }
 
-  private static StoredMessage skipped(StoredMessage was) {
+  private static StoredMessage asSkipped(StoredMessage was) {
     return new StoredMessage(was.row(), was.content(), was.storedAt(), true, was.editedBody());
   }
 
@@ -253,43 +254,43 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     long parked = 0;
     long messages = 0;
     for (Queue queue : queues.values()) {
-      parked += queue.due.isEmpty() ? 1 : 0;
+      parked += queue.dueAt.isEmpty() ? 1 : 0;
       messages += queue.messages.size();
-      oldest = earlier(oldest, queue.first().storedAt());
-      due = earlier(due, queue.due.orElse(now));
+      oldest = earlierOf(oldest, queue.firstMessage().storedAt());
+      due = earlierOf(due, queue.dueAt.orElse(now));
     }
     return new Summary(
         queues.size(), parked, messages, Duration.between(oldest, now), Duration.between(due, now));
   }
 
-  private static Instant earlier(Instant one, Instant other) {
+  private static Instant earlierOf(Instant one, Instant other) {
     return other.isBefore(one) ? other : one;
   }
 
   @Override
   public synchronized List<StoredKey> parked(int most) {
     return queues.values().stream()
-        .filter(queue -> queue.due.isEmpty())
-        .sorted(comparing(queue -> queue.first().row()))
-        .limit(positive(most))
-        .map(this::describe)
+        .filter(queue -> queue.dueAt.isEmpty())
+        .sorted(comparing(queue -> queue.firstMessage().row()))
+        .limit(requirePositive(most))
+        .map(this::toStoredKey)
         .toList();
   }
 
   @Override
   public synchronized List<StoredKey> waiting(int most) {
-    return byDue().limit(positive(most)).map(this::describe).toList();
+    return unparkedQueuesByDueTime().limit(requirePositive(most)).map(this::toStoredKey).toList();
   }
 
-  private static int positive(int most) {
+  private static int requirePositive(int most) {
     if (most < 1) {
       throw new IllegalArgumentException("A limit is at least 1, but it was " + most);
     }
     return most;
   }
 
-  private StoredKey describe(Queue queue) {
-    StoredMessage first = queue.first();
+  private StoredKey toStoredKey(Queue queue) {
+    StoredMessage first = queue.firstMessage();
     return new StoredKey(
         Optional.ofNullable(queue.key),
         queue.lane,
@@ -297,67 +298,69 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
         first.content().id(),
         first.content().attempts(),
         first.storedAt(),
-        queue.due,
+        queue.dueAt,
         queue.isRunning(clock.instant()),
         queue.reason);
   }
 
-  private Stream<Queue> of(String key) {
+  private Stream<Queue> queuesOfKey(String key) {
     return queues.values().stream()
         .filter(queue -> key.equals(queue.key))
-        .sorted(comparing(queue -> queue.first().row()));
+        .sorted(comparing(queue -> queue.firstMessage().row()));
   }
 
   @Override
   public synchronized Optional<StoredKey> find(String key) {
-    return of(key).findFirst().map(this::describe);
+    return queuesOfKey(key).findFirst().map(this::toStoredKey);
   }
 
   @Override
   public synchronized List<StoredMessage> messages(String key, int most) {
-    return of(key)
+    return queuesOfKey(key)
         .flatMap(queue -> queue.messages.values().stream())
-        .limit(positive(most))
+        .limit(requirePositive(most))
         .toList();
   }
 
   @Override
   public synchronized boolean retry(String key) {
-    List<Queue> idle = of(key).filter(queue -> !queue.isRunning(clock.instant())).toList();
+    List<Queue> idle = queuesOfKey(key).filter(queue -> !queue.isRunning(clock.instant())).toList();
     idle.forEach(this::makeDue);
     return !idle.isEmpty();
   }
 
   private void makeDue(Queue queue) {
     // A skipped message keeps its count for its dead letter.
-    if (!queue.first().skipped()) {
-      queue.count(queue.first().row(), 0, 0);
+    if (!queue.firstMessage().skipped()) {
+      queue.setAttemptCounts(queue.firstMessage().row(), 0, 0);
     }
-    queue.release(new Wait(Optional.of(Duration.ZERO), queue.reason), clock.instant());
+    queue.releaseLease(new Wait(Optional.of(Duration.ZERO), queue.reason), clock.instant());
   }
 
   @Override
   public boolean skip(String key, String messageId) {
-    return change(key, messageId, InMemoryQueues::skipped);
+    return changeFirstParkedMessage(key, messageId, InMemoryQueues::asSkipped);
   }
 
   @Override
   public boolean edit(String key, String messageId, byte[] body) {
     Optional<byte[]> edited = Optional.of(body.clone());
-    return change(
+    return changeFirstParkedMessage(
         key,
         messageId,
         was -> new StoredMessage(was.row(), was.content(), was.storedAt(), was.skipped(), edited));
   }
 
-  private synchronized boolean change(
+  private synchronized boolean changeFirstParkedMessage(
       String key, String messageId, UnaryOperator<StoredMessage> change) {
     List<Queue> parked =
-        of(key)
-            .filter(queue -> queue.due.isEmpty() && queue.first().content().id().equals(messageId))
+        queuesOfKey(key)
+            .filter(
+                queue ->
+                    queue.dueAt.isEmpty() && queue.firstMessage().content().id().equals(messageId))
             .toList();
     for (Queue queue : parked) {
-      queue.change(messageId, change);
+      queue.changeMessagesWithId(messageId, change);
       makeDue(queue);
     }
     return !parked.isEmpty();

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
  */
 public final class InMemoryRetryStore implements RetryStore {
   private final Clock clock;
-  private final Map<List<String>, InMemoryQueues> groups = new ConcurrentHashMap<>();
+  private final Map<List<String>, InMemoryQueues> queuesByTopicAndGroup = new ConcurrentHashMap<>();
 
   /** An empty store with the system's clock. */
   public InMemoryRetryStore() {
@@ -28,21 +28,22 @@ public final class InMemoryRetryStore implements RetryStore {
 
   @Override
   public StoredKeys keys(String topic, String group) {
-    return of(topic, group);
+    return queuesOf(topic, group);
   }
 
   @Override
   public RetryQueues queues(String topic, String group) {
-    return of(topic, group);
+    return queuesOf(topic, group);
   }
 
-  private InMemoryQueues of(String topic, String group) {
-    return groups.computeIfAbsent(List.of(topic, group), any -> new InMemoryQueues(clock));
+  private InMemoryQueues queuesOf(String topic, String group) {
+    return queuesByTopicAndGroup.computeIfAbsent(
+        List.of(topic, group), any -> new InMemoryQueues(clock));
   }
 
   @Override
   public Set<String> groups(String topic) {
-    return groups.entrySet().stream()
+    return queuesByTopicAndGroup.entrySet().stream()
         .filter(group -> group.getKey().get(0).equals(topic) && group.getValue().wasClaimed())
         .map(group -> group.getKey().get(1))
         .collect(Collectors.toUnmodifiableSet());

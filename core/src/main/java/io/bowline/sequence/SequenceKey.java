@@ -17,7 +17,7 @@ public record SequenceKey(String topic, String key) {
    * @throws IllegalArgumentException if the topic is blank
    */
   public SequenceKey {
-    Names.required("topic", topic);
+    Names.requireNonBlank("topic", topic);
     Objects.requireNonNull(key);
   }
 }

@@ -31,7 +31,7 @@ public final class MeterSet implements AutoCloseable {
   }
 
   public void addLargest(Meter.Id gauge, DoubleSupplier part) {
-    engine.addLargest(gauge, part);
+    engine.addMaxGauge(gauge, part);
   }
 
   @Override

@@ -62,7 +62,7 @@ public final class Telemetry {
   @Internal
   @SuppressWarnings("exports")
   public @Nullable ObservationTimers timers() {
-    return timers != null && timers.isSufficient() ? timers : null;
+    return timers != null && timers.canReplaceObservations() ? timers : null;
   }
 
   /** Shows which of the two registries are set. */

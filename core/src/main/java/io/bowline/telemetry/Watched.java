@@ -27,11 +27,11 @@ public final class Watched {
   }
 
   public Scope open() {
-    return engine.open()::close;
+    return engine.openScope()::close;
   }
 
   public void event(Observation.Event event) {
-    engine.event(event);
+    engine.recordEvent(event);
   }
 
   public void stop(@Nullable Throwable failure) {

@@ -10,58 +10,59 @@ final class AddressMistakes {
   private static final Mistake PLACEHOLDER =
       new Mistake(
           "^[$<]|\\$\\{|\\{\\{|^%\\w+%(?::|$)", "a variable or placeholder is not replaced");
-  private static final Mistake FULL_WIDTH =
+  private static final Mistake FULL_WIDTH_PUNCTUATION =
       new Mistake("[：／，；＠？。]", "it has full-width punctuation: use that of ASCII");
 
-  private static final List<Mistake> WITHOUT_SCHEME =
+  private static final List<Mistake> SCHEME_MISTAKES =
       List.of(
           new Mistake("\\x00", "it has zero bytes: is its file saved as UTF-16? Use UTF-8"),
           PLACEHOLDER,
           new Mistake("^[\"'`“‘]", "it begins with a quote that is not closed at its end"),
           new Mistake("^jdbc:", "it is the address of a database"),
           new Mistake("^[\\w. -]+=", "it begins with the name of a setting: give only the value"),
-          FULL_WIDTH);
+          FULL_WIDTH_PUNCTUATION);
 
-  private static final List<Mistake> IN_HOST =
+  private static final List<Mistake> HOST_MISTAKES =
       List.of(
           PLACEHOLDER,
           new Mistake("[\"'`“”‘’]", "it has a quote in a host or port"),
           new Mistake("#", "it has a # after a host: put a comment on a line of its own"),
-          FULL_WIDTH,
+          FULL_WIDTH_PUNCTUATION,
           new Mistake("[\\s\\h]", "it has a blank in a host or port; commas separate hosts"),
           new Mistake(";", "it has a ; where a comma separates hosts, or a ? begins the settings"));
 
-  private record Mistake(Pattern sign, String cause) {
+  private record Mistake(Pattern pattern, String cause) {
     Mistake(String sign, String cause) {
       this(Pattern.compile(sign), cause);
     }
   }
 
   private static final Pattern FURTHER_SETTING = Pattern.compile("\\?[\\w./-]+=");
-  private static final Pattern ANY_TEXT = Pattern.compile("url|password|secret|jaas|token");
+  private static final Pattern FREE_TEXT_SETTING =
+      Pattern.compile("url|password|secret|jaas|token");
 
   private AddressMistakes() {}
 
   /** Whether a second {@code ?} seems to have made another setting a part of this one's value. */
   static boolean hidesSetting(String name, String value) {
-    return FURTHER_SETTING.matcher(value).find() && !ANY_TEXT.matcher(name).find();
+    return FURTHER_SETTING.matcher(value).find() && !FREE_TEXT_SETTING.matcher(name).find();
   }
 
   /** Why a text does not begin with a scheme, as a clause. */
-  static String withoutScheme(String text) {
-    return first(WITHOUT_SCHEME, text).orElse("it has no scheme that ends with ://");
+  static String describeMissingScheme(String text) {
+    return findFirstMistake(SCHEME_MISTAKES, text).orElse("it has no scheme that ends with ://");
   }
 
   /**
    * Why a host and port are invalid, as a clause; empty if they show none of the usual mistakes.
    */
-  static Optional<String> inHost(String hostAndPort) {
-    return first(IN_HOST, hostAndPort);
+  static Optional<String> findHostMistake(String hostAndPort) {
+    return findFirstMistake(HOST_MISTAKES, hostAndPort);
   }
 
-  private static Optional<String> first(List<Mistake> mistakes, String text) {
+  private static Optional<String> findFirstMistake(List<Mistake> mistakes, String text) {
     return mistakes.stream()
-        .filter(mistake -> mistake.sign.matcher(text).find())
+        .filter(mistake -> mistake.pattern.matcher(text).find())
         .map(Mistake::cause)
         .findFirst();
   }

@@ -34,36 +34,36 @@ public final class BrokerAddress {
   private static final Pattern SETTING_IN_PATH = Pattern.compile("[&;][\\w.-]+=");
   private static final Pattern VALUE_IN_NAME = Pattern.compile("[:=]");
 
-  private static final String ENCODE =
+  private static final String ENCODING_HINT =
       "one of / ? # @ : % , in user or password is not percent-encoded";
 
   private final String scheme;
   private final List<String> hosts;
   private final @Nullable String user;
   private final @Nullable String password;
-  private final Rest rest;
-  private final @Nullable SuppliedCredentials supplied;
+  private final Rest pathAndQuery;
+  private final @Nullable SuppliedCredentials suppliedCredentials;
 
   private record Rest(String path, Map<String, String> query) {}
 
-  private BrokerAddress(String scheme, String credentials, List<String> hosts, Rest rest) {
+  private BrokerAddress(String scheme, String credentials, List<String> hosts, Rest pathAndQuery) {
     this.scheme = scheme;
     this.hosts = List.copyOf(hosts);
     int colon = credentials.indexOf(':');
-    this.user = credentials.isEmpty() ? null : plain(before(credentials, colon));
-    this.password = colon < 0 ? null : plain(credentials.substring(colon + 1));
-    this.rest = rest;
-    this.supplied = null;
+    this.user = credentials.isEmpty() ? null : percentDecode(textBefore(credentials, colon));
+    this.password = colon < 0 ? null : percentDecode(credentials.substring(colon + 1));
+    this.pathAndQuery = pathAndQuery;
+    this.suppliedCredentials = null;
   }
 
   /** A copy whose login comes from a supplier. */
-  BrokerAddress(BrokerAddress place, SuppliedCredentials supplied) {
+  BrokerAddress(BrokerAddress place, SuppliedCredentials suppliedCredentials) {
     this.scheme = place.scheme;
     this.hosts = place.hosts;
     this.user = null;
     this.password = null;
-    this.rest = place.rest;
-    this.supplied = supplied;
+    this.pathAndQuery = place.pathAndQuery;
+    this.suppliedCredentials = suppliedCredentials;
   }
 
   /**
@@ -74,93 +74,95 @@ public final class BrokerAddress {
    */
   public static BrokerAddress parse(String text) {
     if (text == null) {
-      throw malformed("it is null, is its setting missing?");
+      throw malformedAddressError("it is null, is its setting missing?");
     }
-    return read(TypedText.address(text));
+    return parseCleanText(TypedText.cleanAddress(text));
   }
 
-  private static BrokerAddress read(String text) {
+  private static BrokerAddress parseCleanText(String text) {
     if (text.isEmpty()) {
-      throw malformed("it is empty, is its setting missing?");
+      throw malformedAddressError("it is empty, is its setting missing?");
     }
     int schemeEnd = text.indexOf("://");
     if (schemeEnd < 1 || !SCHEME.matcher(text.substring(0, schemeEnd)).matches()) {
-      throw malformed(AddressMistakes.withoutScheme(text));
+      throw malformedAddressError(AddressMistakes.describeMissingScheme(text));
     }
     String scheme = text.substring(0, schemeEnd);
     String afterScheme = text.substring(schemeEnd + 3);
     int question = afterScheme.indexOf('?');
-    String place = before(afterScheme, question);
+    String place = textBefore(afterScheme, question);
     String query = question < 0 ? "" : afterScheme.substring(question + 1);
     int slash = place.indexOf('/');
-    String authority = before(place, slash);
+    String authority = textBefore(place, slash);
     String path = slash < 0 ? "" : place.substring(slash + 1);
     if (path.indexOf('@') >= 0) {
-      throw malformed(ENCODE);
+      throw malformedAddressError(ENCODING_HINT);
     }
     if (authority.endsWith(":") && path.startsWith("/")) {
-      throw malformed("it has a second ://: write the scheme only once, before all hosts");
+      throw malformedAddressError(
+          "it has a second ://: write the scheme only once, before all hosts");
     }
     if (SETTING_IN_PATH.matcher(path).find()) {
-      throw malformed("the first setting does not follow a ?");
+      throw malformedAddressError("the first setting does not follow a ?");
     }
     int at = authority.lastIndexOf('@');
-    List<String> hosts = hosts(scheme, authority.substring(at + 1));
+    List<String> hosts = parseHosts(scheme, authority.substring(at + 1));
     String credentials = at < 0 ? "" : authority.substring(0, at);
-    return new BrokerAddress(scheme, credentials, hosts, new Rest(plain(path), queryOf(query)));
+    return new BrokerAddress(
+        scheme, credentials, hosts, new Rest(percentDecode(path), parseQuery(query)));
   }
 
-  private static List<String> hosts(String scheme, String list) {
+  private static List<String> parseHosts(String scheme, String list) {
     List<String> hosts = new ArrayList<>();
     for (String host : COMMA.split(list.trim(), -1)) {
       // A broker in memory has a name instead of a host.
       Optional<String> mistake =
-          scheme.equals("memory") ? Optional.empty() : AddressMistakes.inHost(host);
+          scheme.equals("memory") ? Optional.empty() : AddressMistakes.findHostMistake(host);
       if (mistake.isPresent()) {
-        throw malformed(mistake.get());
+        throw malformedAddressError(mistake.get());
       }
-      hosts.add(checked(host));
+      hosts.add(requireValidHost(host));
     }
     return hosts;
   }
 
-  private static String checked(String host) {
+  private static String requireValidHost(String host) {
     Matcher parts = HOST.matcher(host);
     if (host.isEmpty() || host.matches(":[^:]*")) {
-      throw malformed("a host is missing");
+      throw malformedAddressError("a host is missing");
     }
     if (!parts.matches()) {
       String cause =
           host.matches("[\\w.-]+:[^:&=]*")
               ? "a port is not a number"
               : "the host and port are invalid (an IPv6 address needs brackets)";
-      throw malformed(cause + "; or " + ENCODE);
+      throw malformedAddressError(cause + "; or " + ENCODING_HINT);
     }
     String port = parts.group(1);
     if (port != null && (Integer.parseInt(port) < 1 || Integer.parseInt(port) > 65_535)) {
-      throw malformed("a port is not from 1 to 65535");
+      throw malformedAddressError("a port is not from 1 to 65535");
     }
     return host;
   }
 
-  private static Map<String, String> queryOf(String query) {
+  private static Map<String, String> parseQuery(String query) {
     Map<String, String> found = new LinkedHashMap<>();
     for (String pair : query.split("&", -1)) {
       if (pair.isBlank()) {
         continue;
       }
       if (pair.startsWith("amp;")) {
-        throw malformed("it has &amp; where & separates settings");
+        throw malformedAddressError("it has &amp; where & separates settings");
       }
       int equals = pair.indexOf('=');
-      if (before(pair, equals).indexOf('@') >= 0) {
-        throw malformed(ENCODE);
+      if (textBefore(pair, equals).indexOf('@') >= 0) {
+        throw malformedAddressError(ENCODING_HINT);
       }
-      String name = plain(before(pair, equals).strip());
+      String name = percentDecode(textBefore(pair, equals).strip());
       if (VALUE_IN_NAME.matcher(name).find()) {
-        throw malformed("a setting is not written as name=value");
+        throw malformedAddressError("a setting is not written as name=value");
       }
-      found.put(name, equals < 0 ? "" : plain(pair.substring(equals + 1)));
+      found.put(name, equals < 0 ? "" : percentDecode(pair.substring(equals + 1)));
     }
     return Collections.unmodifiableMap(found);
   }
@@ -185,18 +187,18 @@ public final class BrokerAddress {
     return Optional.ofNullable(password);
   }
 
-  Optional<SuppliedCredentials> supplied() {
-    return Optional.ofNullable(supplied);
+  Optional<SuppliedCredentials> suppliedCredentials() {
+    return Optional.ofNullable(suppliedCredentials);
   }
 
   /** What stands after the first slash, decoded; empty if nothing does. */
   public String path() {
-    return rest.path;
+    return pathAndQuery.path;
   }
 
   /** The query's names and values, decoded. Values may be secrets. */
   public Map<String, String> query() {
-    return rest.query;
+    return pathAndQuery.query;
   }
 
   /** The address for people: scheme, user, hosts and path, without password and query. */
@@ -205,7 +207,7 @@ public final class BrokerAddress {
     String login = user == null ? "" : user + (password == null ? "" : ":");
     // Also the colon between user and password may have been percent-encoded.
     String who = user == null ? "" : login.replaceFirst("(?s):.*", ":***") + "@";
-    String path = rest.path.isEmpty() ? "" : "/" + rest.path;
+    String path = pathAndQuery.path.isEmpty() ? "" : "/" + pathAndQuery.path;
     return scheme + "://" + who + String.join(",", hosts) + path;
   }
 
@@ -213,20 +215,21 @@ public final class BrokerAddress {
     return host.lastIndexOf(':') > host.lastIndexOf(']');
   }
 
-  private static String before(String text, int end) {
+  private static String textBefore(String text, int end) {
     return end < 0 ? text : text.substring(0, end);
   }
 
-  private static String plain(String text) {
+  private static String percentDecode(String text) {
     try {
       return URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
     } catch (IllegalArgumentException showsTheText) {
-      throw malformed("a % is not followed by two hexadecimal digits: write %25 for % itself");
+      throw malformedAddressError(
+          "a % is not followed by two hexadecimal digits: write %25 for % itself");
     }
   }
 
   /** The error does not show the address, since that may hold a password. */
-  private static IllegalArgumentException malformed(String why) {
+  private static IllegalArgumentException malformedAddressError(String why) {
     return new IllegalArgumentException(
         "Not a broker address, "
             + why

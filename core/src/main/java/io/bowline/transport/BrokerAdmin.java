@@ -40,11 +40,11 @@ public interface BrokerAdmin {
    * @throws IllegalArgumentException if dead letters have a retention, but no topic
    */
   default Provisioning ensure(TopicSpec topic, TopicStorage storage) {
-    storage.requireFitting(topic);
+    storage.requireConsistentWith(topic);
     Provisioning made = provide(topic, storage, Mode.MAKE);
     int lanes = made.lanes();
     if (lanes > topic.lanes() && growable().isPresent()) {
-      made = grown(topic, made, Mode.MAKE);
+      made = provideGrownTopic(topic, made, Mode.MAKE);
     } else if (lanes != topic.lanes()) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -73,18 +73,18 @@ public interface BrokerAdmin {
    * @throws IllegalArgumentException if dead letters have a retention, but no topic
    */
   default Provisioning plan(TopicSpec topic, TopicStorage storage) {
-    storage.requireFitting(topic);
+    storage.requireConsistentWith(topic);
     Provisioning found = provide(topic, storage, Mode.LOOK);
     boolean grown = found.lanes() > topic.lanes() && growable().isPresent();
     return withDeadLetters(
-        topic, storage, grown ? grown(topic, found, Mode.LOOK) : found, Mode.LOOK);
+        topic, storage, grown ? provideGrownTopic(topic, found, Mode.LOOK) : found, Mode.LOOK);
   }
 
   /**
    * For a topic with more lanes than requested: keeps that difference, and creates or compares the
    * other parts for the lanes that it has.
    */
-  private Provisioning grown(TopicSpec topic, Provisioning different, Mode mode) {
+  private Provisioning provideGrownTopic(TopicSpec topic, Provisioning different, Mode mode) {
     List<Provisioning.Part> parts = new ArrayList<>(different.parts());
     List<String> known = parts.stream().map(Provisioning.Part::what).toList();
     provide(topic.lanes(different.lanes()), mode).parts().stream()
@@ -96,13 +96,15 @@ public interface BrokerAdmin {
   private Provisioning withDeadLetters(
       TopicSpec topic, TopicStorage storage, Provisioning own, Mode mode) {
     return topic
-        .ofDeadLetters()
-        .map(dead -> own.and(anyLanes(dead, storage.ofDeadLetters(), mode)))
+        .deadLetterSpec()
+        .map(
+            dead ->
+                own.withPartsOf(provideWithAnyLaneCount(dead, storage.deadLetterStorage(), mode)))
         .orElse(own);
   }
 
   /** The dead-letter topic may exist with another number of lanes. */
-  private Provisioning anyLanes(TopicSpec topic, TopicStorage storage, Mode mode) {
+  private Provisioning provideWithAnyLaneCount(TopicSpec topic, TopicStorage storage, Mode mode) {
     Provisioning found = provide(topic, storage, mode);
     return found.lanes() == topic.lanes()
         ? found
@@ -124,7 +126,7 @@ public interface BrokerAdmin {
    * result. By default they are returned as differences.
    */
   default Provisioning provide(TopicSpec topic, TopicStorage storage, Mode mode) {
-    return storage.unapplied(provide(topic, mode));
+    return storage.withUnappliedSettings(provide(topic, mode));
   }
 
   /**

@@ -14,7 +14,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 @Deprecated
 public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   public static final int MAX_NAMES = io.bowline.transport.engine.BrokerMeters.MAX_NAMES;
-  public static final String OTHER = io.bowline.transport.engine.BrokerMeters.OTHER;
+  public static final String OTHER = io.bowline.transport.engine.BrokerMeters.OVERFLOW_TAG;
 
   private final io.bowline.transport.engine.BrokerMeters engine;
 

@@ -32,15 +32,15 @@ public final class BrokerState implements BrokerEvents {
 
   private final MemoryBudget memory = new MemoryBudget();
   private final Clock clock;
-  private final BrokerEvents next;
+  private final BrokerEvents downstream;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition unblocked = lock.newCondition();
-  private final Map<String, Blocked> causes = new LinkedHashMap<>();
-  private final Map<String, Lost> away = new LinkedHashMap<>();
+  private final Condition unblockedCondition = lock.newCondition();
+  private final Map<String, Blocked> blockingCauses = new LinkedHashMap<>();
+  private final Map<String, Lost> lostConnections = new LinkedHashMap<>();
   private volatile boolean blocked;
-  private final LongAdder lost = new LongAdder();
-  private final LongAdder restored = new LongAdder();
-  private volatile boolean acceptsChange;
+  private final LongAdder lostCount = new LongAdder();
+  private final LongAdder restoredCount = new LongAdder();
+  private volatile boolean acceptsBrokerChange;
 
   /**
    * Why a broker accepts no messages.
@@ -77,7 +77,7 @@ public final class BrokerState implements BrokerEvents {
    */
   public BrokerState(Clock clock, BrokerEvents next) {
     this.clock = clock;
-    this.next = next;
+    this.downstream = next;
   }
 
   /** Whether the broker accepts no messages now. One volatile read. */
@@ -100,7 +100,7 @@ public final class BrokerState implements BrokerEvents {
   public List<Blocked> causes() {
     lock.lock();
     try {
-      return List.copyOf(causes.values());
+      return List.copyOf(blockingCauses.values());
     } finally {
       lock.unlock();
     }
@@ -119,7 +119,7 @@ public final class BrokerState implements BrokerEvents {
     lock.lockInterruptibly();
     try {
       while (blocked && left > 0) {
-        left = unblocked.awaitNanos(left);
+        left = unblockedCondition.awaitNanos(left);
       }
       return !blocked;
     } finally {
@@ -131,7 +131,7 @@ public final class BrokerState implements BrokerEvents {
   public List<Lost> away() {
     lock.lock();
     try {
-      return List.copyOf(away.values());
+      return List.copyOf(lostConnections.values());
     } finally {
       lock.unlock();
     }
@@ -139,23 +139,23 @@ public final class BrokerState implements BrokerEvents {
 
   /** How often a connection was lost, of all connections together. */
   public long lost() {
-    return lost.sum();
+    return lostCount.sum();
   }
 
   /** How often a lost connection came back, of all connections together. */
   public long restored() {
-    return restored.sum();
+    return restoredCount.sum();
   }
 
   @Override
   public void lost(String connection, String why) {
     lock.lock();
     try {
-      lost.increment();
-      if (away.size() < MAX_CAUSES) {
-        away.putIfAbsent(connection, new Lost(connection, why, clock.instant()));
+      lostCount.increment();
+      if (lostConnections.size() < MAX_CAUSES) {
+        lostConnections.putIfAbsent(connection, new Lost(connection, why, clock.instant()));
       }
-      next.lost(connection, why);
+      downstream.lost(connection, why);
     } finally {
       lock.unlock();
     }
@@ -165,9 +165,9 @@ public final class BrokerState implements BrokerEvents {
   public void restored(String connection) {
     lock.lock();
     try {
-      restored.increment();
-      away.remove(connection);
-      next.restored(connection);
+      restoredCount.increment();
+      lostConnections.remove(connection);
+      downstream.restored(connection);
     } finally {
       lock.unlock();
     }
@@ -177,13 +177,13 @@ public final class BrokerState implements BrokerEvents {
   public void blocked(String cause, String why) {
     lock.lock();
     try {
-      Blocked earlier = causes.get(cause);
+      Blocked earlier = blockingCauses.get(cause);
       if (earlier != null) {
-        causes.put(cause, new Blocked(cause, why, earlier.since));
-      } else if (causes.size() < MAX_CAUSES) {
-        causes.put(cause, new Blocked(cause, why, clock.instant()));
+        blockingCauses.put(cause, new Blocked(cause, why, earlier.since));
+      } else if (blockingCauses.size() < MAX_CAUSES) {
+        blockingCauses.put(cause, new Blocked(cause, why, clock.instant()));
         blocked = true;
-        next.blocked(cause, why);
+        downstream.blocked(cause, why);
       }
     } finally {
       lock.unlock();
@@ -194,11 +194,11 @@ public final class BrokerState implements BrokerEvents {
   public void unblocked(String cause) {
     lock.lock();
     try {
-      if (causes.remove(cause) != null) {
-        next.unblocked(cause);
-        if (causes.isEmpty()) {
+      if (blockingCauses.remove(cause) != null) {
+        downstream.unblocked(cause);
+        if (blockingCauses.isEmpty()) {
           blocked = false;
-          unblocked.signalAll();
+          unblockedCondition.signalAll();
         }
       }
     } finally {
@@ -220,7 +220,7 @@ public final class BrokerState implements BrokerEvents {
    */
   @Internal
   public void acceptChange(boolean accepted) {
-    acceptsChange = accepted;
+    acceptsBrokerChange = accepted;
   }
 
   /**
@@ -230,7 +230,7 @@ public final class BrokerState implements BrokerEvents {
    */
   @Internal
   public boolean acceptsChange() {
-    return acceptsChange;
+    return acceptsBrokerChange;
   }
 
   /**

@@ -14,7 +14,7 @@ public final class ConsumingConnection {
   public static final String NAME = "consuming";
 
   private final BrokerEvents events;
-  private final Set<Object> unanswered = new HashSet<>();
+  private final Set<Object> unansweredSubscriptions = new HashSet<>();
 
   /** Creates a connection that reports its loss and restoration to this listener. */
   public ConsumingConnection(BrokerEvents events) {
@@ -28,14 +28,14 @@ public final class ConsumingConnection {
    * @param why what a person should know, in a clause without secrets
    */
   public synchronized void unanswered(Object subscription, String why) {
-    if (unanswered.add(subscription) && unanswered.size() == 1) {
+    if (unansweredSubscriptions.add(subscription) && unansweredSubscriptions.size() == 1) {
       events.lost(NAME, why);
     }
   }
 
   /** The broker answers again, or the subscription was closed. */
   public synchronized void answered(Object subscription) {
-    if (unanswered.remove(subscription) && unanswered.isEmpty()) {
+    if (unansweredSubscriptions.remove(subscription) && unansweredSubscriptions.isEmpty()) {
       events.restored(NAME);
     }
   }

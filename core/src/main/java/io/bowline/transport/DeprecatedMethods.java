@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  */
 @SuppressWarnings("deprecation")
 final class DeprecatedMethods {
-  private static final Map<Class<?>, Set<String>> REPLACED =
+  private static final Map<Class<?>, Set<String>> METHODS_BY_CAPABILITY =
       Map.of(
           LanePausing.class,
               Set.of("pausableLanes", "limitReached", "waiting", "handsOutAfterSettling"),
@@ -33,14 +33,14 @@ final class DeprecatedMethods {
           Growable.class, Set.of("growable"));
 
   /** The names of the methods of the SPI that a class overrides. */
-  private static final ClassValue<Set<String>> OWN_METHODS =
+  private static final ClassValue<Set<String>> OVERRIDDEN_SPI_METHODS =
       new ClassValue<>() {
         @Override
         protected Set<String> computeValue(Class<?> type) {
           return Arrays.stream(type.getMethods())
               .filter(method -> method.getDeclaringClass() != Transport.class)
               .filter(method -> method.getDeclaringClass() != Subscription.class)
-              .filter(DeprecatedMethods::isOfSpi)
+              .filter(DeprecatedMethods::isSpiMethod)
               .map(Method::getName)
               .collect(Collectors.toSet());
         }
@@ -48,7 +48,7 @@ final class DeprecatedMethods {
 
   private DeprecatedMethods() {}
 
-  private static boolean isOfSpi(Method method) {
+  private static boolean isSpiMethod(Method method) {
     return Stream.of(Transport.class, Subscription.class)
         .flatMap(spi -> Arrays.stream(spi.getMethods()))
         .anyMatch(
@@ -57,130 +57,137 @@ final class DeprecatedMethods {
                     && Arrays.equals(known.getParameterTypes(), method.getParameterTypes()));
   }
 
-  private static boolean overrides(Object target, Class<?> capability) {
+  private static boolean overridesDeprecatedMethod(Object target, Class<?> capability) {
     return !Collections.disjoint(
-        OWN_METHODS.get(target.getClass()), REPLACED.getOrDefault(capability, Set.of()));
+        OVERRIDDEN_SPI_METHODS.get(target.getClass()),
+        METHODS_BY_CAPABILITY.getOrDefault(capability, Set.of()));
   }
 
   static <C> Optional<C> capability(Transport transport, Class<C> type) {
-    if (!overrides(transport, type)) {
-      return as(type, transport);
+    if (!overridesDeprecatedMethod(transport, type)) {
+      return castIfInstance(type, transport);
     }
     return type == Growable.class
         ? transport.growable().map(type::cast)
-        : as(type, new OfTransport(transport));
+        : castIfInstance(type, new OfTransport(transport));
   }
 
   static <C> Optional<C> capability(Subscription subscription, Class<C> type) {
-    if (!overrides(subscription, type)) {
-      return as(type, subscription);
+    if (!overridesDeprecatedMethod(subscription, type)) {
+      return castIfInstance(type, subscription);
     }
     return type == Prefetching.class && !subscription.prefetches()
         ? Optional.empty()
-        : as(type, new OfSubscription(subscription));
+        : castIfInstance(type, new OfSubscription(subscription));
   }
 
-  private static <C> Optional<C> as(Class<C> type, Object candidate) {
+  private static <C> Optional<C> castIfInstance(Class<C> type, Object candidate) {
     return type.isInstance(candidate) ? Optional.of(type.cast(candidate)) : Optional.empty();
   }
 
   /** The capability behind a deprecated method; empty if it would call that method again. */
-  static <C> Optional<C> successor(Transport transport, Class<C> type) {
-    return overrides(transport, type) ? Optional.empty() : transport.capability(type);
+  static <C> Optional<C> replacingCapability(Transport transport, Class<C> type) {
+    return overridesDeprecatedMethod(transport, type)
+        ? Optional.empty()
+        : transport.capability(type);
   }
 
-  static <C> Optional<C> successor(Subscription subscription, Class<C> type) {
-    return overrides(subscription, type) ? Optional.empty() : subscription.capability(type);
+  static <C> Optional<C> replacingCapability(Subscription subscription, Class<C> type) {
+    return overridesDeprecatedMethod(subscription, type)
+        ? Optional.empty()
+        : subscription.capability(type);
   }
 
   static LanePausing lanePausing(Subscription subscription) {
-    return successor(subscription, LanePausing.class).orElse(Capabilities.NO_PAUSING);
+    return replacingCapability(subscription, LanePausing.class).orElse(Capabilities.NO_PAUSING);
   }
 
   static LossFacts lossFacts(Subscription subscription) {
-    return successor(subscription, LossFacts.class).orElse(Capabilities.USUAL_FACTS);
+    return replacingCapability(subscription, LossFacts.class)
+        .orElse(Capabilities.DEFAULT_LOSS_FACTS);
   }
 
   static GroupStarting groupStarting(Transport transport) {
-    return successor(transport, GroupStarting.class).orElse(Capabilities.NO_STARTING);
+    return replacingCapability(transport, GroupStarting.class)
+        .orElse(Capabilities.NO_GROUP_STARTING);
   }
 
   static HeaderCodec headerCodec(Transport transport) {
-    return successor(transport, HeaderCodec.class).orElse(Capabilities.AS_TEXT);
+    return replacingCapability(transport, HeaderCodec.class).orElse(Capabilities.TEXT_HEADER_CODEC);
   }
 
-  private record OfTransport(Transport old) implements GroupStarting, HeaderCodec {
+  private record OfTransport(Transport legacy) implements GroupStarting, HeaderCodec {
     @Override
     public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
-      return old.startGroup(spec, time);
+      return legacy.startGroup(spec, time);
     }
 
     @Override
     public byte[] encode(Object value) {
-      return old.encodeHeaderValue(value);
+      return legacy.encodeHeaderValue(value);
     }
 
     @Override
     public Object decode(byte[] encoded) {
-      return old.decodeHeaderValue(encoded);
+      return legacy.decodeHeaderValue(encoded);
     }
   }
 
-  private record OfSubscription(Subscription old)
+  private record OfSubscription(Subscription legacy)
       implements LanePausing, LossFacts, Prefetching, DryRunning {
     @Override
     public int laneCount() {
-      return old.pausableLanes();
+      return legacy.pausableLanes();
     }
 
     @Override
     public Optional<String> laneLimit(int lane) {
-      return old.limitReached(lane);
+      return legacy.limitReached(lane);
     }
 
     @Override
     public Map<Integer, Integer> fencedLanes() {
-      return old.waiting();
+      return legacy.waiting();
     }
 
     @Override
     public boolean deliversAfterSettling() {
-      return old.handsOutAfterSettling();
+      return legacy.handsOutAfterSettling();
     }
 
     @Override
     public boolean deliversInTurns() {
-      return old.handsOutInTurns();
+      return legacy.handsOutInTurns();
     }
 
     @Override
     public boolean isCompacted() {
-      return old.compacts();
+      return legacy.compacts();
     }
 
     @Override
     public boolean isFiltered() {
-      return old.filtersAtBroker();
+      return legacy.filtersAtBroker();
     }
 
     @Override
     public Duration maxLateness() {
-      return old.lateness();
+      return legacy.lateness();
     }
 
     @Override
     public void reportDemand(boolean idle, Set<Integer> starved) {
-      old.demand(idle, starved);
+      legacy.demand(idle, starved);
     }
 
     @Override
     public List<Delivery> takePrefetched(int max) {
-      return old.pollPrefetched(max);
+      return legacy.pollPrefetched(max);
     }
 
     @Override
     public void beginDryRun() {
-      old.onlyLooks();
+      legacy.onlyLooks();
     }
   }
 }

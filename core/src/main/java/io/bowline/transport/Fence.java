@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param position that of a seal, a record in the parent that no handler receives
  */
 public record Fence(int parent, long position) {
-  private static final Pattern FORM =
+  private static final Pattern HEADER_PATTERN =
       Pattern.compile("2;fence=[^;]*;l=([0-9]{1,9});at=([0-9]{1,18})(;.*)?");
 
   /**
@@ -26,7 +26,7 @@ public record Fence(int parent, long position) {
    *     fence
    */
   public static Optional<Fence> read(String watermark, int lane) {
-    Matcher fields = FORM.matcher(watermark);
+    Matcher fields = HEADER_PATTERN.matcher(watermark);
     return fields.matches() && Integer.parseInt(fields.group(1)) < lane
         ? Optional.of(new Fence(Integer.parseInt(fields.group(1)), Long.parseLong(fields.group(2))))
         : Optional.empty();

@@ -35,7 +35,7 @@ public record Growth(int from, int to, State state) {
     }
   }
 
-  Growth in(State next) {
+  Growth withState(State next) {
     return new Growth(from, to, next);
   }
 }

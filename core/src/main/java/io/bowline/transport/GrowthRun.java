@@ -22,7 +22,7 @@ final class GrowthRun {
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
   /** The longest wait for the final seals and fences. */
-  private static final Duration SEALED_WITHIN = Duration.ofMinutes(1);
+  private static final Duration SEAL_TIMEOUT = Duration.ofMinutes(1);
 
   private final Growable broker;
   private final String topic;
@@ -41,9 +41,9 @@ final class GrowthRun {
     if (last.isPresent() && last.get().to() == lanes) {
       planned = last.get();
     } else if (last.isPresent() && last.get().state() != State.DONE) {
-      throw underWay(last.get(), lanes);
+      throw growthUnderWayError(last.get(), lanes);
     } else {
-      planned = fresh(last.map(Growth::to).orElse(now), lanes);
+      planned = planNewGrowth(last.map(Growth::to).orElse(now), lanes);
     }
     if (planned.state() != State.DONE) {
       broker.check(topic, planned);
@@ -51,7 +51,7 @@ final class GrowthRun {
     return planned;
   }
 
-  private Growth fresh(int from, int lanes) {
+  private Growth planNewGrowth(int from, int lanes) {
     if (lanes == from) {
       return new Growth(from, from, State.DONE);
     }
@@ -65,10 +65,10 @@ final class GrowthRun {
     } else {
       return new Growth(from, lanes, State.PLANNED);
     }
-    throw refused(lanes, why + ". " + nearest(from, lanes));
+    throw refusedGrowthError(lanes, why + ". " + suggestLaneCount(from, lanes));
   }
 
-  private static String nearest(int from, int lanes) {
+  private static String suggestLaneCount(int from, int lanes) {
     long most = TopicSpec.MAX_LANES / from;
     long factor = Math.min(most, Math.max(2, Math.round((double) lanes / from)));
     return most < 2
@@ -76,14 +76,14 @@ final class GrowthRun {
         : "The nearest number that works is " + factor * from;
   }
 
-  private TransportException underWay(Growth other, int lanes) {
-    return refused(
+  private TransportException growthUnderWayError(Growth other, int lanes) {
+    return refusedGrowthError(
         lanes,
         "its growth from %d to %d is under way (%s). Wait for it, or finish it by growing to %d"
             .formatted(other.from(), other.to(), other.state(), other.to()));
   }
 
-  private TransportException refused(int lanes, String why) {
+  private TransportException refusedGrowthError(int lanes, String why) {
     return new TransportException(
         Verdict.REFUSED, "Topic %s cannot grow to %d lanes: %s".formatted(topic, lanes, why));
   }
@@ -93,13 +93,13 @@ final class GrowthRun {
     Growth growth = planned;
     if (growth.state() == State.PLANNED) {
       progress.accept(growth, settle);
-      growth = advance(growth);
-      growth = advance(growth.in(State.MOVING));
+      growth = advanceState(growth);
+      growth = advanceState(growth.withState(State.MOVING));
     }
     if (growth.state() == State.MOVING) {
-      settle(growth, settle, progress);
-      new Seals(broker, Machine.REAL).writeFinal(topic, growth, SEALED_WITHIN);
-      growth = advance(growth.in(State.DONE));
+      awaitSettleTime(growth, settle, progress);
+      new Seals(broker, Machine.REAL).writeFinal(topic, growth, SEAL_TIMEOUT);
+      growth = advanceState(growth.withState(State.DONE));
     }
     progress.accept(growth, Duration.ZERO);
     return growth;
@@ -109,10 +109,10 @@ final class GrowthRun {
    * Stores the next state, but never an earlier one than another run has stored, as a run that was
    * suspended for long would.
    */
-  private Growth advance(Growth next) {
+  private Growth advanceState(Growth next) {
     Growth stored = broker.growth(topic).filter(last -> last.to() > next.from()).orElse(next);
     if (stored.to() != next.to()) {
-      throw underWay(stored, next.to());
+      throw growthUnderWayError(stored, next.to());
     }
     if (stored.state().compareTo(next.state()) > 0) {
       return stored;
@@ -122,7 +122,8 @@ final class GrowthRun {
     return next;
   }
 
-  private void settle(Growth growth, Duration time, BiConsumer<Growth, Duration> progress) {
+  private void awaitSettleTime(
+      Growth growth, Duration time, BiConsumer<Growth, Duration> progress) {
     Clock clock = Machine.REAL.clock();
     Instant start = clock.instant();
     try {

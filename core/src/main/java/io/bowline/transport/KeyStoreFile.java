@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param password of the file and its key, a secret; empty for none
  */
 public record KeyStoreFile(String property, String file, String type, String password) {
-  private static final Pattern KEY =
+  private static final Pattern PEM_PRIVATE_KEY =
       Pattern.compile(
           "-----BEGIN ([A-Z ]*)PRIVATE KEY-----(.*?)-----END[A-Z ]+-----", Pattern.DOTALL);
 
@@ -49,7 +49,7 @@ public record KeyStoreFile(String property, String file, String type, String pas
       factory.init(authorities == null ? null : authorities.read());
       return factory;
     } catch (GeneralSecurityException e) {
-      throw unreadable(authorities == null ? "the JVM's trust store" : authorities.toString(), e);
+      throw readFailure(authorities == null ? "the JVM's trust store" : authorities.toString(), e);
     }
   }
 
@@ -61,13 +61,15 @@ public record KeyStoreFile(String property, String file, String type, String pas
   public KeyStore read() {
     try {
       byte[] bytes = Files.readAllBytes(Path.of(file));
-      return type.equalsIgnoreCase("PEM") ? pem(new String(bytes, ISO_8859_1)) : binary(bytes);
+      return type.equalsIgnoreCase("PEM")
+          ? parsePemStore(new String(bytes, ISO_8859_1))
+          : loadBinaryStore(bytes);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-      throw unreadable(toString(), e);
+      throw readFailure(toString(), e);
     }
   }
 
-  private static TransportException unreadable(String what, Exception cause) {
+  private static TransportException readFailure(String what, Exception cause) {
     String why = cause instanceof InvalidPathException ? "not a path" : cause.toString();
     return new TransportException(
         Verdict.REFUSED,
@@ -75,7 +77,7 @@ public record KeyStoreFile(String property, String file, String type, String pas
         cause);
   }
 
-  private KeyStore binary(byte[] bytes) throws IOException, GeneralSecurityException {
+  private KeyStore loadBinaryStore(byte[] bytes) throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance(type);
     if (password.isEmpty()) {
       store.load(new ByteArrayInputStream(bytes), null); // finds unencrypted certificates
@@ -90,9 +92,9 @@ public record KeyStoreFile(String property, String file, String type, String pas
     return store.size() > 0 && store.isCertificateEntry(store.aliases().nextElement());
   }
 
-  private KeyStore pem(String text) throws IOException, GeneralSecurityException {
-    Matcher block = KEY.matcher(text);
-    PrivateKey key = block.find() ? key(block) : null;
+  private KeyStore parsePemStore(String text) throws IOException, GeneralSecurityException {
+    Matcher block = PEM_PRIVATE_KEY.matcher(text);
+    PrivateKey key = block.find() ? parsePrivateKey(block) : null;
     Certificate[] certificates =
         CertificateFactory.getInstance("X.509")
             .generateCertificates(
@@ -113,7 +115,7 @@ public record KeyStoreFile(String property, String file, String type, String pas
     return store;
   }
 
-  private static PrivateKey key(Matcher block) throws GeneralSecurityException {
+  private static PrivateKey parsePrivateKey(Matcher block) throws GeneralSecurityException {
     if (!block.group(1).isEmpty()) {
       throw new InvalidKeySpecException("a key must be PKCS#8, unencrypted");
     }

@@ -77,13 +77,13 @@ public record Outgoing(
   @Override
   public String toString() {
     return "Outgoing[id="
-        + UserText.escaped(messageId)
+        + UserText.escape(messageId)
         + ", topic="
         + topic
         + ", lane="
         + lane
         + ", key="
-        + UserText.escaped(key)
+        + UserText.escape(key)
         + ", headers="
         + headers.keySet()
         + ", body="

@@ -86,7 +86,7 @@ public record Provisioning(String topic, int lanes, List<Part> parts) {
   }
 
   /** This topic, with the parts of another one after its own. */
-  Provisioning and(Provisioning other) {
+  Provisioning withPartsOf(Provisioning other) {
     return new Provisioning(
         topic, lanes, Stream.concat(parts.stream(), other.parts.stream()).toList());
   }

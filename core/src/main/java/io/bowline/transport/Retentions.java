@@ -16,14 +16,14 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 @Internal
 public final class Retentions {
-  private final Map<String, Duration> byTopic = new ConcurrentHashMap<>();
+  private final Map<String, Duration> retentionByTopic = new ConcurrentHashMap<>();
 
   /** Creates an instance that knows no topic's retention yet. */
   public Retentions() {}
 
   /** Records the retention of an audited topic; the latest audit that could read it counts. */
   public void read(TopicAudit audit) {
-    audit.retention().value().ifPresent(kept -> byTopic.put(audit.topic(), kept));
+    audit.retention().value().ifPresent(kept -> retentionByTopic.put(audit.topic(), kept));
   }
 
   /**
@@ -31,7 +31,7 @@ public final class Retentions {
    * TopicAudit#FOR_EVER for ever}, which no deduplication can match.
    */
   public Optional<Duration> of(String topic) {
-    return Optional.ofNullable(byTopic.get(topic))
+    return Optional.ofNullable(retentionByTopic.get(topic))
         .filter(kept -> kept.compareTo(TopicAudit.FOR_EVER) < 0);
   }
 }

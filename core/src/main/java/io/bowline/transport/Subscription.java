@@ -210,7 +210,8 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default void onlyLooks() {
-    DeprecatedMethods.successor(this, DryRunning.class).ifPresent(DryRunning::beginDryRun);
+    DeprecatedMethods.replacingCapability(this, DryRunning.class)
+        .ifPresent(DryRunning::beginDryRun);
   }
 
   /**
@@ -220,7 +221,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default boolean prefetches() {
-    return DeprecatedMethods.successor(this, Prefetching.class).isPresent();
+    return DeprecatedMethods.replacingCapability(this, Prefetching.class).isPresent();
   }
 
   /**
@@ -230,7 +231,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default void demand(boolean idle, Set<Integer> starved) {
-    DeprecatedMethods.successor(this, Prefetching.class)
+    DeprecatedMethods.replacingCapability(this, Prefetching.class)
         .ifPresent(ahead -> ahead.reportDemand(idle, starved));
   }
 
@@ -241,7 +242,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default List<Delivery> pollPrefetched(int max) {
-    return DeprecatedMethods.successor(this, Prefetching.class)
+    return DeprecatedMethods.replacingCapability(this, Prefetching.class)
         .map(ahead -> ahead.takePrefetched(max))
         .orElse(List.of());
   }

@@ -58,8 +58,8 @@ public record SubscriptionSpec(
    *     interval is negative
    */
   public SubscriptionSpec {
-    Names.required("topic", topic);
-    Names.required("group", group);
+    Names.requireNonBlank("topic", topic);
+    Names.requireNonBlank("group", group);
     Objects.requireNonNull(tags, "tags");
     if (maxUnsettled < 1) {
       throw new IllegalArgumentException(

@@ -29,8 +29,8 @@ final class SuppliedCredentials {
   private final Supplier<Credentials> supplier;
   private final String broker;
   private final OncePerMinute warnings = new OncePerMinute();
-  private volatile @Nullable Credentials last;
-  private @Nullable Call call;
+  private volatile @Nullable Credentials lastCredentials;
+  private @Nullable Call latestCall;
 
   private record Call(Future<Credentials> result, long startedNanos) {}
 
@@ -41,41 +41,41 @@ final class SuppliedCredentials {
 
   /** The supplier's answer or, if it gives none, its last one. */
   Credentials get(Duration connectTimeout) {
-    Duration longest = last == null ? connectTimeout : RENEWAL_WAIT;
-    Call running = call();
+    Duration longest = lastCredentials == null ? connectTimeout : RENEWAL_WAIT;
+    Call running = joinOrStartCall();
     // The wait counts from the start of the call, so that a supplier that hangs delays only the
     // first callers.
     long left = longest.toNanos() - (System.nanoTime() - running.startedNanos);
     try {
       return running.result.get(left, TimeUnit.NANOSECONDS);
     } catch (ExecutionException failed) {
-      return lastAfter("failed", failed.getCause());
+      return fallBackToLastCredentials("failed", failed.getCause());
     } catch (TimeoutException slow) {
-      return lastAfter("did not answer within " + longest.toMillis() + " ms", null);
+      return fallBackToLastCredentials("did not answer within " + longest.toMillis() + " ms", null);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      return lastAfter("had not answered when the thread was interrupted", null);
+      return fallBackToLastCredentials("had not answered when the thread was interrupted", null);
     }
   }
 
-  private synchronized Call call() {
-    if (call == null || call.result.isDone()) {
-      FutureTask<Credentials> task = new FutureTask<>(this::ask);
+  private synchronized Call joinOrStartCall() {
+    if (latestCall == null || latestCall.result.isDone()) {
+      FutureTask<Credentials> task = new FutureTask<>(this::askSupplier);
       Threads.start("bowline-credentials", task);
-      call = new Call(task, System.nanoTime());
+      latestCall = new Call(task, System.nanoTime());
     }
-    return call;
+    return latestCall;
   }
 
-  private Credentials ask() {
+  private Credentials askSupplier() {
     Credentials answer = Objects.requireNonNull(supplier.get(), "The supplier returned null");
-    last = answer;
+    lastCredentials = answer;
     return answer;
   }
 
-  private Credentials lastAfter(String what, @Nullable Throwable cause) {
+  private Credentials fallBackToLastCredentials(String what, @Nullable Throwable cause) {
     String problem = "The supplier of credentials for " + broker + " " + what;
-    Credentials earlier = last;
+    Credentials earlier = lastCredentials;
     if (earlier == null) {
       throw new TransportException(
           Verdict.NOT_STORED,

@@ -24,13 +24,13 @@ public final class TagFilter {
   private static final int MAX_PATTERN_BYTES = 255;
 
   private final List<String> patterns;
-  private final List<String[]> words;
-  private final boolean atBroker;
+  private final List<String[]> patternWords;
+  private final boolean brokerMayFilter;
 
-  private TagFilter(List<String> patterns, boolean atBroker) {
+  private TagFilter(List<String> patterns, boolean brokerMayFilter) {
     this.patterns = patterns;
-    this.words = patterns.stream().map(TagFilter::words).toList();
-    this.atBroker = atBroker;
+    this.patternWords = patterns.stream().map(TagFilter::splitWords).toList();
+    this.brokerMayFilter = brokerMayFilter;
   }
 
   /**
@@ -44,7 +44,8 @@ public final class TagFilter {
     if (patterns.isEmpty()) {
       throw new IllegalArgumentException("A filter needs at least one pattern; # passes all tags");
     }
-    List<String> sorted = patterns.stream().map(TagFilter::checked).distinct().sorted().toList();
+    List<String> sorted =
+        patterns.stream().map(TagFilter::requireValidPattern).distinct().sorted().toList();
     if (sorted.equals(List.of("*"))) { // in RocketMQ's own clients, * passes everything
       throw new IllegalArgumentException(
           "Pattern of tags '*' alone would skip untagged messages and tags with dots; # passes"
@@ -53,16 +54,16 @@ public final class TagFilter {
     return sorted.contains("#") ? ALL : new TagFilter(sorted, true);
   }
 
-  private static String checked(String pattern) {
-    String objection = objection(Names.required("pattern of tags", pattern));
+  private static String requireValidPattern(String pattern) {
+    String objection = findPatternError(Names.requireNonBlank("pattern of tags", pattern));
     if (objection != null) {
       throw new IllegalArgumentException(
-          "Pattern of tags '%s': %s".formatted(UserText.escaped(pattern), objection));
+          "Pattern of tags '%s': %s".formatted(UserText.escape(pattern), objection));
     }
     return pattern;
   }
 
-  private static @Nullable String objection(String pattern) {
+  private static @Nullable String findPatternError(String pattern) {
     if (pattern.getBytes(UTF_8).length > MAX_PATTERN_BYTES) {
       return "the longest that every broker takes has " + MAX_PATTERN_BYTES + " bytes";
     }
@@ -72,7 +73,7 @@ public final class TagFilter {
     if (!pattern.strip().equals(pattern) || pattern.chars().anyMatch(Character::isISOControl)) {
       return "remove control characters, and the blanks at its ends";
     }
-    for (String word : words(pattern)) {
+    for (String word : splitWords(pattern)) {
       if (word.length() > 1 && hasWildcard(word)) {
         return "* and # stand for whole words between dots, as in order.*";
       }
@@ -84,7 +85,7 @@ public final class TagFilter {
     return text.contains("*") || text.contains("#");
   }
 
-  private static String[] words(String text) {
+  private static String[] splitWords(String text) {
     return text.split("\\.", -1);
   }
 
@@ -100,7 +101,7 @@ public final class TagFilter {
    * subscription must {@linkplain Subscription#filtersAtBroker report it}.
    */
   public boolean atBroker() {
-    return atBroker;
+    return brokerMayFilter;
   }
 
   /** The patterns, sorted. */
@@ -123,8 +124,8 @@ public final class TagFilter {
     if (tag == null) {
       return passesAll();
     }
-    String[] given = words(tag);
-    for (String[] pattern : words) {
+    String[] given = splitWords(tag);
+    for (String[] pattern : patternWords) {
       if (matches(pattern, given)) {
         return true;
       }
@@ -162,12 +163,12 @@ public final class TagFilter {
   public boolean equals(@Nullable Object other) {
     return other instanceof TagFilter that
         && patterns.equals(that.patterns)
-        && atBroker == that.atBroker;
+        && brokerMayFilter == that.brokerMayFilter;
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(patterns, atBroker);
+    return Objects.hash(patterns, brokerMayFilter);
   }
 
   @Override

@@ -37,7 +37,7 @@ public final class TopicStorage {
    * @throws IllegalArgumentException if it is below 1 min
    */
   public TopicStorage retention(Duration time) {
-    return new TopicStorage(usable(time), deadLetterRetention, replicas);
+    return new TopicStorage(requireValidRetention(time), deadLetterRetention, replicas);
   }
 
   /** The requested retention; empty for the default. */
@@ -51,7 +51,7 @@ public final class TopicStorage {
    * @throws IllegalArgumentException if it is below 1 min
    */
   public TopicStorage deadLetterRetention(Duration time) {
-    return new TopicStorage(retention, usable(time), replicas);
+    return new TopicStorage(retention, requireValidRetention(time), replicas);
   }
 
   /**
@@ -74,7 +74,7 @@ public final class TopicStorage {
     return replicas;
   }
 
-  private static Optional<Duration> usable(Duration retention) {
+  private static Optional<Duration> requireValidRetention(Duration retention) {
     if (retention.compareTo(Duration.ofMinutes(1)) < 0) {
       throw new IllegalArgumentException(
           "A retention is at least 1 min, but it was " + retention + ": check its unit");
@@ -82,19 +82,19 @@ public final class TopicStorage {
     return Optional.of(retention);
   }
 
-  void requireFitting(TopicSpec topic) {
+  void requireConsistentWith(TopicSpec topic) {
     if (deadLetterRetention.isPresent() && topic.deadLetters().isEmpty()) {
       throw new IllegalArgumentException(
           "Topic " + topic.topic() + " has a retention for dead letters: name their topic too");
     }
   }
 
-  TopicStorage ofDeadLetters() {
+  TopicStorage deadLetterStorage() {
     return new TopicStorage(deadLetterRetention, Optional.empty(), replicas);
   }
 
   /** Adds a difference for each requested setting. */
-  Provisioning unapplied(Provisioning found) {
+  Provisioning withUnappliedSettings(Provisioning found) {
     String of = " of topic " + found.topic();
     String why = "that this transport cannot set it for a topic: configure the broker";
     List<Part> parts = new ArrayList<>(found.parts());

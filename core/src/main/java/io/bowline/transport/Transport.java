@@ -199,6 +199,6 @@ public interface Transport extends AutoCloseable {
    */
   @Deprecated
   default Optional<Growable> growable() {
-    return DeprecatedMethods.successor(this, Growable.class);
+    return DeprecatedMethods.replacingCapability(this, Growable.class);
   }
 }

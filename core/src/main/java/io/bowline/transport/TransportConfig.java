@@ -43,8 +43,8 @@ public record TransportConfig(
    */
   public TransportConfig {
     properties = withoutByteOrderMark(properties);
-    positive("connect timeout", connectTimeout);
-    positive("confirm timeout", confirmTimeout);
+    requirePositive("connect timeout", connectTimeout);
+    requirePositive("confirm timeout", confirmTimeout);
   }
 
   /** The defaults for an address, with the properties of its query. */
@@ -58,7 +58,7 @@ public record TransportConfig(
                     "In {}, what follows the second ? is a part of the value of {}. If it is a"
                         + " setting, write & instead",
                     address,
-                    UserText.escaped(name));
+                    UserText.escape(name));
               }
             });
     return new TransportConfig(
@@ -106,7 +106,7 @@ public record TransportConfig(
    * a {@link TransportException} with NOT_STORED.
    */
   public Optional<Supplier<Credentials>> credentials() {
-    return address.supplied().map(supplied -> () -> supplied.get(connectTimeout));
+    return address.suppliedCredentials().map(supplied -> () -> supplied.get(connectTimeout));
   }
 
   /** A copy with this listener. */
@@ -128,7 +128,7 @@ public record TransportConfig(
         + "]";
   }
 
-  private static void positive(String what, Duration timeout) {
+  private static void requirePositive(String what, Duration timeout) {
     if (timeout.isNegative() || timeout.isZero()) {
       throw new IllegalArgumentException("A " + what + " must be positive, but was " + timeout);
     }

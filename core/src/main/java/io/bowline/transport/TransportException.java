@@ -14,7 +14,7 @@ public final class TransportException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   private final Verdict verdict;
-  private final boolean ofMessage;
+  private final boolean causedByMessage;
   private final boolean unroutable;
 
   /** A failure with an exception of the client as its cause, or null. */
@@ -26,11 +26,11 @@ public final class TransportException extends RuntimeException {
       Verdict verdict,
       String message,
       @Nullable Throwable cause,
-      boolean ofMessage,
+      boolean causedByMessage,
       boolean unroutable) {
     super(message, cause);
     this.verdict = verdict;
-    this.ofMessage = ofMessage;
+    this.causedByMessage = causedByMessage;
     this.unroutable = unroutable;
   }
 
@@ -45,8 +45,8 @@ public final class TransportException extends RuntimeException {
   }
 
   /**
-   * As {@link #ofMessage}, for a message whose tag the broker routes to no queue. That can change
-   * at the broker, so an outbox tries such a message again from time to time.
+   * As {@link #causedByMessage}, for a message whose tag the broker routes to no queue. That can
+   * change at the broker, so an outbox tries such a message again from time to time.
    */
   public static TransportException unroutable(String message) {
     return new TransportException(Verdict.REFUSED, message, null, true, true);
@@ -82,7 +82,7 @@ public final class TransportException extends RuntimeException {
    * still be sent. Only such a failure parks a message of an outbox.
    */
   public boolean isOfMessage() {
-    return ofMessage;
+    return causedByMessage;
   }
 
   /** Whether the message was refused only because the broker has no route for its tag. */

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 
 /** Finds the transport for an address. */
 public final class Transports {
-  private static final Map<String, String> KNOWN =
+  private static final Map<String, String> ARTIFACTS_BY_SCHEME =
       Map.of(
           "amqp", "io.bowline:bowline-transport-rabbitmq",
           "amqps", "io.bowline:bowline-transport-rabbitmq",
@@ -48,7 +48,7 @@ public final class Transports {
    * @throws TransportException as {@link TransportProvider#open} does
    */
   public static Transport open(TransportConfig config) {
-    return ContextLoader.finding(Transports.class, () -> findAndOpen(config));
+    return ContextLoader.runWithLoaderOf(Transports.class, () -> findAndOpen(config));
   }
 
   private static Transport findAndOpen(TransportConfig config) {
@@ -60,7 +60,7 @@ public final class Transports {
     TransportProvider provider =
         found.getOrDefault(scheme, scheme.equals("amqp") ? found.get("rabbitmq") : null);
     if (provider == null) {
-      throw new IllegalArgumentException(missing(scheme, found));
+      throw new IllegalArgumentException(describeMissingTransport(scheme, found));
     }
     if (config.credentials().isPresent() && !provider.acceptsCredentials()) {
       throw new IllegalArgumentException(
@@ -71,15 +71,16 @@ public final class Transports {
     try {
       return SLOW_START.connect(scheme, config.connectTimeout(), () -> provider.open(config));
     } catch (TransportException failure) {
-      throw explained(failure, config.address());
+      throw withOtherBrokerHint(failure, config.address());
     }
   }
 
   /** Adds a hint if another kind of broker answers at the address. */
-  private static TransportException explained(TransportException failure, BrokerAddress address) {
+  private static TransportException withOtherBrokerHint(
+      TransportException failure, BrokerAddress address) {
     return failure.verdict() != Verdict.UNKNOWN
         ? failure
-        : OtherBroker.remark(address)
+        : OtherBroker.probeForAddressHint(address)
             .map(remark -> new TransportException(Verdict.REFUSED, remark, failure))
             .orElse(failure);
   }
@@ -89,16 +90,19 @@ public final class Transports {
     return address.scheme().startsWith("amqp") ? "rabbitmq" : address.scheme();
   }
 
-  private static String missing(String scheme, Map<String, TransportProvider> found) {
+  private static String describeMissingTransport(
+      String scheme, Map<String, TransportProvider> found) {
     String protocol = scheme.toUpperCase(Locale.ROOT);
     if (KAFKA_PROTOCOLS.contains(protocol)) {
       return "%s is a security protocol of Kafka, not a scheme: write kafka://host:port?security.protocol=%s"
           .formatted(protocol, protocol);
     }
-    String artifact = KNOWN.get(scheme);
+    String artifact = ARTIFACTS_BY_SCHEME.get(scheme);
     String advice =
         artifact == null
-            ? "known schemes are " + new TreeMap<>(KNOWN).keySet() + ", each in its own artifact"
+            ? "known schemes are "
+                + new TreeMap<>(ARTIFACTS_BY_SCHEME).keySet()
+                + ", each in its own artifact"
             : "add " + artifact + " to the class path";
     return "No transport for "
         + scheme

@@ -219,7 +219,8 @@ class ConsumerBatchesTest {
     ScriptedSubscription member = start("k", "a");
     awaitAccepted(member, "a");
 
-    List<Received> batch = Arrivals.call(Arrivals.of(new LaneMessages(0), "k", 0)).attempts();
+    List<Received> batch =
+        Arrivals.call(Arrivals.of(new LaneMessages(0), "k", 0)).messagesForHandler();
     assertThrows(UnsupportedOperationException.class, () -> batch.remove(0));
   }
 }

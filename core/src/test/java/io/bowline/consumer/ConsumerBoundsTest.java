@@ -59,18 +59,18 @@ class ConsumerBoundsTest {
   void aConsumerTakesMemoryFromOthersOnlyWhileItHoldsMessages() throws InterruptedException {
     Connected connected = fixture.broker.connected();
     MemoryBudget.Share other = connected.state().memory().share(Long.MAX_VALUE, 1);
-    long before = other.bytes();
+    long before = other.currentLimitBytes();
     CountDownLatch released = new CountDownLatch(1);
     ReliableConsumer consumer =
         new ConsumerBuilder(connected, "orders", "billing").start(message -> released.await());
     try {
       ScriptedSubscription member = fixture.broker.nextSubscription();
-      assertEquals(before, other.bytes());
+      assertEquals(before, other.currentLimitBytes());
       member.deliver("k", "x".repeat(10_000));
       long counted = 10_000 + MemoryBudget.MESSAGE_OVERHEAD_BYTES;
-      Await.until("it counts", () -> other.bytes() <= before - counted / 2);
+      Await.until("it counts", () -> other.currentLimitBytes() <= before - counted / 2);
       released.countDown();
-      Await.until("it is free again", () -> other.bytes() == before);
+      Await.until("it is free again", () -> other.currentLimitBytes() == before);
     } finally {
       consumer.close();
     }

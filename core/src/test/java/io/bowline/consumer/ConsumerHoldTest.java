@@ -48,7 +48,7 @@ class ConsumerHoldTest {
     }
 
     @Override
-    public List<Placement> all() {
+    public List<Placement> readAll() {
       return here;
     }
 

@@ -32,12 +32,12 @@ class ConsumerLostStoreTest {
   private final class Inbox implements Handler, DeduplicatingHandler, NeededStore {
     @Override
     public void handle(Received message) {
-      CurrentCall.announce(this, this);
+      CurrentCall.announceHandler(this, this);
       probe();
     }
 
     @Override
-    public Runnable serve(String topic, String group) {
+    public Runnable registerConsumer(String topic, String group) {
       return () -> {};
     }
 
@@ -57,8 +57,8 @@ class ConsumerLostStoreTest {
     }
 
     @Override
-    public boolean explains(Standstill standstill) {
-      return !standstill.handling();
+    public boolean canExplain(Standstill standstill) {
+      return !standstill.handlerRunning();
     }
   }
 

@@ -211,7 +211,7 @@ class HandlerInterceptorTest {
             "attempt",
             "1",
             "tenant",
-            UserText.escaped("north\n")),
+            UserText.escape("north\n")),
         contexts.get(0));
     assertEquals(Map.of("topic", "before"), contexts.get(1));
   }

@@ -71,22 +71,23 @@ final class TurnsModel {
     List<InFlightMessage> completed = new ArrayList<>();
 
     void takes(long from, long to) {
-      turns.arriving();
+      turns.beginBatch();
       for (long number = from; number <= to; number++) {
         Written delivery = delivery(number);
         Received message = delivery.asReceived();
-        turns.arrived(0, List.of(delivery), completed, now);
-        var seen = detector.arrived(0, message, false, now);
+        turns.onMessageArrived(0, List.of(delivery), completed, now);
+        var seen = detector.onMessageArrived(0, message, false, now);
         assert seen != null;
-        held.arrived(new InFlightMessage(delivery, held.lane(0), message, finished -> {}));
+        held.addArrived(
+            new InFlightMessage(delivery, held.getOrCreateLane(0), message, finished -> {}));
       }
     }
 
     void does() {
       List<InFlightMessage> open = new ArrayList<>();
-      for (InFlightMessage inFlight = held.lane(0).oldest();
+      for (InFlightMessage inFlight = held.getOrCreateLane(0).oldest();
           inFlight != null;
-          inFlight = inFlight.next) {
+          inFlight = inFlight.nextInLane) {
         if (!completed.contains(inFlight)) {
           open.add(inFlight);
         }
@@ -94,33 +95,33 @@ final class TurnsModel {
       if (!open.isEmpty()) {
         InFlightMessage done = open.get(random.nextInt(open.size()));
         trace.append(" does ").append(number(done));
-        turns.completes(done, completed, now);
-        detector.completed(0, done.message, false);
+        turns.onMessageProcessed(done, completed, now);
+        detector.markCompleted(0, done.message, false);
         completed.add(done);
       }
     }
 
     /** As the polling thread does it. */
     void saves() {
-      claims.changed(detector.takeChanged());
+      claims.addUnsavedStates(detector.takeChangedStates());
       if (!claims.save()) {
-        turns.refused(completed, now);
+        turns.onSavesRefused(completed, now);
         return;
       }
-      turns.saved();
+      turns.releaseTemporaryClaims();
       List<InFlightMessage> saved = completed;
       completed = new ArrayList<>();
       for (InFlightMessage inFlight : saved) {
         if (holder == this) {
           acknowledged.add(number(inFlight));
         }
-        held.settled(inFlight);
+        held.removeSettled(inFlight);
       }
     }
 
     void report() {
-      for (Gap gap : detector.due(now)) {
-        if (gap.state() == State.GAP && turns.isOurs(0, completed, now)) {
+      for (Gap gap : detector.takeDueGaps(now)) {
+        if (gap.state() == State.GAP && turns.verifyOwnership(0, completed, now)) {
           trace.append(" reported ").append(gap.from()).append("-").append(gap.to());
           LongStream.rangeClosed(gap.from(), gap.to()).forEach(reported::add);
         }

@@ -22,7 +22,7 @@ class MemoryBudgetTest {
 
   private Share consumerHolding(long bytes) {
     Share share = budget.share(64 * MIB, 16);
-    share.count(() -> bytes);
+    share.trackUsage(() -> bytes);
     return share;
   }
 
@@ -37,7 +37,7 @@ class MemoryBudgetTest {
   void idleMembersAndTheOrderOfTheStartsChangeNothing() {
     List<Share> all = Stream.generate(() -> consumerHolding(0)).limit(100).toList();
 
-    assertEquals(List.of(48 * MIB), all.stream().map(Share::bytes).distinct().toList());
+    assertEquals(List.of(48 * MIB), all.stream().map(Share::currentLimitBytes).distinct().toList());
   }
 
   @Test
@@ -46,20 +46,20 @@ class MemoryBudgetTest {
     Share own = consumerHolding(30 * MIB);
     consumerHolding(200 * MIB);
 
-    assertEquals(28 * MIB, own.bytes());
+    assertEquals(28 * MIB, own.currentLimitBytes());
   }
 
   @Test
   void howeverManyMembersStallAHealthyOneKeepsAnEqualPartOfAQuarterOfTheHeap() {
     for (int i = 0; i < 31; i++) {
-      budget.cacheShare(32 * MIB, 16).count(() -> 0);
-      consumerHolding(budget.share(64 * MIB, 16).bytes());
+      budget.cacheShare(32 * MIB, 16).trackUsage(() -> 0);
+      consumerHolding(budget.share(64 * MIB, 16).currentLimitBytes());
     }
 
     Share readAhead = budget.cacheShare(32 * MIB, 16);
-    readAhead.count(() -> 0);
-    assertEquals(6 * MIB, consumerHolding(0).bytes());
-    assertEquals(3 * MIB, readAhead.bytes());
+    readAhead.trackUsage(() -> 0);
+    assertEquals(6 * MIB, consumerHolding(0).currentLimitBytes());
+    assertEquals(3 * MIB, readAhead.currentLimitBytes());
   }
 
   @Test
@@ -68,17 +68,17 @@ class MemoryBudgetTest {
     Share own = consumerHolding(0);
     consumerHolding(200 * MIB).close();
 
-    assertEquals(48 * MIB, own.bytes());
+    assertEquals(48 * MIB, own.currentLimitBytes());
   }
 
   @Test
   void aFixedLimitNeitherChangesNorTakesFromOthers() {
     addIdleConsumers();
-    Share fixed = budget.fixed(200 * MIB);
-    fixed.count(() -> 200 * MIB);
-    assertEquals(48 * MIB, consumerHolding(256 * MIB).bytes());
+    Share fixed = budget.fixedShare(200 * MIB);
+    fixed.trackUsage(() -> 200 * MIB);
+    assertEquals(48 * MIB, consumerHolding(256 * MIB).currentLimitBytes());
 
-    assertEquals(200 * MIB, fixed.bytes());
+    assertEquals(200 * MIB, fixed.currentLimitBytes());
   }
 
   @Test
@@ -89,7 +89,7 @@ class MemoryBudgetTest {
     logger.addAppender(warnings);
     try {
       for (int members = 1; members <= 7; members++) {
-        budget.cacheShare(32 * MIB, 16).count(() -> 0, 100 * MIB);
+        budget.cacheShare(32 * MIB, 16).trackUsage(() -> 0, 100 * MIB);
         assertEquals(members <= 4 ? 0 : 1, warnings.list.size());
       }
     } finally {

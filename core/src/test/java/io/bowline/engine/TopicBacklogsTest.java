@@ -12,7 +12,7 @@ final class TopicBacklogsTest {
   void theLargestTopicsAreLeftOutUntilTheOthersHaveRoom() {
     Map<String, Long> waiting = Map.of("a", 60L, "b", 900L, "c", 30L, "d", 5L);
     assertEquals(new TopicBacklogs(List.of("b", "a"), 65), TopicBacklogs.of(waiting, 100, 999));
-    assertEquals(7, TopicBacklogs.of(waiting, 100, 7).room());
-    assertEquals(0, TopicBacklogs.of(waiting, 100, -7).room());
+    assertEquals(7, TopicBacklogs.of(waiting, 100, 7).releasableCount());
+    assertEquals(0, TopicBacklogs.of(waiting, 100, -7).releasableCount());
   }
 }

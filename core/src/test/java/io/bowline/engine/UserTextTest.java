@@ -10,21 +10,22 @@ import org.junit.jupiter.api.Test;
 final class UserTextTest {
   @Test
   void longTextIsCutBetweenCodePoints() {
-    assertEquals("a😀", UserText.shown("a😀", 2));
-    assertEquals("a😀…", UserText.shown("a😀b", 2));
+    assertEquals("a😀", UserText.truncateAndEscape("a😀", 2));
+    assertEquals("a😀…", UserText.truncateAndEscape("a😀b", 2));
   }
 
   @Test
   void aListNamesTenItemsAndCountsTheOthers() {
-    assertEquals("[]", UserText.listed(List.of()));
-    assertEquals("[a\\x0ab]", UserText.listed(List.of("a\nb")));
-    assertEquals("[1, 1, 1, 1, 1, 1, 1, 1, 1, 1]", UserText.listed(Collections.nCopies(10, 1)));
+    assertEquals("[]", UserText.formatList(List.of()));
+    assertEquals("[a\\x0ab]", UserText.formatList(List.of("a\nb")));
+    assertEquals("[1, 1, 1, 1, 1, 1, 1, 1, 1, 1]", UserText.formatList(Collections.nCopies(10, 1)));
     assertEquals(
-        "[1, 1, 1, 1, 1, 1, 1, 1, 1, 1 and 1 more]", UserText.listed(Collections.nCopies(11, 1)));
+        "[1, 1, 1, 1, 1, 1, 1, 1, 1, 1 and 1 more]",
+        UserText.formatList(Collections.nCopies(11, 1)));
   }
 
   @Test
   void controlCharactersAreEscaped() {
-    assertEquals("a\\x0ab", UserText.shown("a\nb", 3));
+    assertEquals("a\\x0ab", UserText.truncateAndEscape("a\nb", 3));
   }
 }

@@ -44,7 +44,7 @@ class LeasedWorkerTest {
 
   @Test
   void idsBearTheWorkerIdThatIsHeld() {
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     assertEquals(3, drawn());
   }
 
@@ -52,16 +52,16 @@ class LeasedWorkerTest {
   void withoutALeaseNothingIsDrawn() {
     assertTrue(refusal().contains("from 3 to 4"));
     store.unreachable = true;
-    assertFalse(worker.step());
+    assertFalse(worker.renewOrAcquireLease());
     assertTrue(refusal().contains("store is down"));
   }
 
   @Test
   void renewedLeaseStaysValid() {
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     for (int i = 0; i < 10; i++) {
       advance(20_000);
-      assertTrue(worker.step());
+      assertTrue(worker.renewOrAcquireLease());
       assertEquals(3, drawn());
     }
     assertEquals(List.of("take", "renew 3"), store.asked.subList(0, 2));
@@ -69,7 +69,7 @@ class LeasedWorkerTest {
 
   @Test
   void theHolderStopsBeforeTheStoreMayGiveItAway() {
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     advance(24_999);
     assertEquals(3, drawn());
     advance(1);
@@ -99,32 +99,32 @@ class LeasedWorkerTest {
               public void giveBack(WorkerLease lease, LeaseTerms terms) {}
             },
             new LeasedWorker.Settings(WorkerRange.ALL, LENGTH, COOL_DOWN, clock.time()));
-    assertTrue(slow.step());
-    assertFalse(slow.lasts(slow.hold()), "26 s of its 25 were over when the answer came");
+    assertTrue(slow.renewOrAcquireLease());
+    assertFalse(slow.isStillLeased(slow.hold()), "26 s of its 25 were over when the answer came");
   }
 
   @Test
   void whileTheStoreFailsTheLastLeaseIsUsedUpAndThenNothingIsDrawn() {
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     store.unreachable = true;
     advance(10_000);
-    assertFalse(worker.step());
+    assertFalse(worker.renewOrAcquireLease());
     assertEquals(3, drawn());
     advance(15_000);
-    assertFalse(worker.step());
+    assertFalse(worker.renewOrAcquireLease());
     assertTrue(refusal().contains("store is down"));
     store.unreachable = false;
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     assertEquals(3, drawn(), "nobody had taken it meanwhile");
   }
 
   @Test
   void aLeaseThatIsLostIsFollowedByAnother() {
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     String before = ids.next();
     store.giveAway(3);
     advance(10_000);
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     String after = ids.next();
     assertEquals(OptionalInt.of(4), SnowflakeIds.workerOf(after));
     assertTrue(after.compareTo(before) > 0);
@@ -133,14 +133,14 @@ class LeasedWorkerTest {
   @Test
   void ifNoWorkerIdIsFreeItIsSaidAndOneIsTakenLater() {
     store.giveAway(3);
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     LeasedWorker second = worker(new WorkerRange(3, 4));
-    assertFalse(second.step());
+    assertFalse(second.renewOrAcquireLease());
     String why = String.valueOf(assertThrows(IdsUnavailable.class, second::hold).getMessage());
     assertTrue(why.contains("all are in use"), why);
     advance(50_001);
-    assertTrue(second.step());
-    assertEquals(4, second.hold().worker());
+    assertTrue(second.renewOrAcquireLease());
+    assertEquals(4, second.hold().workerId());
   }
 
   @Test
@@ -171,17 +171,17 @@ class LeasedWorkerTest {
     clock.setBy = -3_600_000;
     storeClock.advance(COOL_DOWN.toMillis() + 1);
     LeasedWorker next = worker(new WorkerRange(3, 4));
-    assertTrue(next.step());
-    assertEquals(4, next.hold().worker(), "3 was used at a later time than the clock shows");
+    assertTrue(next.renewOrAcquireLease());
+    assertEquals(4, next.hold().workerId(), "3 was used at a later time than the clock shows");
   }
 
   @Test
   void afterAProcessStoodStillWhileTheTimeOfDayWentOnNothingIsDrawnUntilItsRenewal() {
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     // As a suspended machine: its steady counter stood still too.
     clock.setBy = 3_600_000;
     assertTrue(refusal().contains("jumped ahead"));
-    assertTrue(worker.step());
+    assertTrue(worker.renewOrAcquireLease());
     assertEquals(3, drawn());
   }
 

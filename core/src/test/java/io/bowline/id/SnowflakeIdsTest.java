@@ -117,10 +117,10 @@ class SnowflakeIdsTest {
     for (int i = 0; i < 4_096; i++) {
       ids.next();
     }
-    long began = clock.time().nanos().getAsLong();
+    long began = clock.time().nanoClock().getAsLong();
     clock.onPause = () -> clock.setBy = SetTime.START - (clock.millis() - clock.setBy);
     assertTrue(refusal(ids).contains("the next one did not begin within PT1S"));
-    long waited = clock.time().nanos().getAsLong() - began;
+    long waited = clock.time().nanoClock().getAsLong() - began;
     assertTrue(waited >= 998_000_000 && waited <= 1_001_000_000, waited + " ns");
   }
 

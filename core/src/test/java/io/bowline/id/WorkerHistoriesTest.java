@@ -87,7 +87,7 @@ class WorkerHistoriesTest {
         case 1 -> end(one);
         case 2 -> one.clock.jump(random.nextLong(-120_000, 120_000));
         case 3 -> storeClock.jump(random.nextLong(-60_000, 60_000));
-        case 4, 5, 6 -> processes.forEach(process -> process.worker.step());
+        case 4, 5, 6 -> processes.forEach(process -> process.worker.renewOrAcquireLease());
         default -> processes.forEach(this::draw);
       }
     }
@@ -99,14 +99,14 @@ class WorkerHistoriesTest {
           new LeasedWorker(
               store,
               new LeasedWorker.Settings(new WorkerRange(0, 3), LENGTH, COOL_DOWN, clock.time()));
-      worker.step();
+      worker.renewOrAcquireLease();
       processes.add(
           new Member(clock, worker, new SnowflakeIds(worker, clock.time(), Duration.ZERO)));
     }
 
     private void end(Member one) {
       one.ids.close();
-      one.worker.giveBack();
+      one.worker.releaseLease();
       processes.remove(one);
     }
 
@@ -126,7 +126,7 @@ class WorkerHistoriesTest {
     private void use(Member one, String id) {
       int worker = SnowflakeIds.workerOf(id).orElseThrow();
       long millis = SnowflakeIds.millis(id).orElseThrow();
-      Use use = new Use(worker, one, one.worker.hold().floor());
+      Use use = new Use(worker, one, one.worker.hold().floorTick());
       uses.merge(use, new long[] {millis, millis}, (a, b) -> new long[] {a[0], b[1]});
     }
 

@@ -81,7 +81,7 @@ final class LeasedLocksTest {
 
   private final Store store = new Store();
   private final AtomicLong now = new AtomicLong();
-  private final LeasedLocks locks = LeasedLocks.unswept(store, LEASE, now::get);
+  private final LeasedLocks locks = LeasedLocks.withoutRenewalThread(store, LEASE, now::get);
   private final AtomicInteger lost = new AtomicInteger();
 
   private HeldLock taken(String name) {
@@ -100,7 +100,7 @@ final class LeasedLocksTest {
 
   private void later(long seconds) {
     now.addAndGet(Duration.ofSeconds(seconds).toNanos());
-    locks.sweep();
+    locks.renewOrExpireLeases();
   }
 
   @Test
@@ -142,7 +142,7 @@ final class LeasedLocksTest {
     now.addAndGet(Duration.ofSeconds(1).toNanos());
     assertFalse(lock.isHeld(), "by its own counter, before anybody looked");
     assertEquals(0, lost.get());
-    locks.sweep();
+    locks.renewOrExpireLeases();
     assertEquals(1, lost.get());
     assertEquals(3, store.renewals.get(), "what is lost is renewed no more");
     store.isDown(false);
@@ -168,7 +168,7 @@ final class LeasedLocksTest {
     HeldLock lock = taken("u1");
     now.addAndGet(LEASE.toNanos());
     assertFalse(lock.isHeld());
-    locks.sweep();
+    locks.renewOrExpireLeases();
     assertEquals(1, lost.get());
     assertTrue(taken("u1").isHeld(), "others need not wait for the store's clock");
   }

@@ -51,7 +51,8 @@ final class TalkativeLockLeasesTest {
   }
 
   private final Store store = new Store();
-  private final LeasedLocks locks = LeasedLocks.unswept(store, Duration.ofSeconds(30), () -> 0);
+  private final LeasedLocks locks =
+      LeasedLocks.withoutRenewalThread(store, Duration.ofSeconds(30), () -> 0);
   private final AtomicInteger lost = new AtomicInteger();
 
   private HeldLock taken(String name) throws InterruptedException {

@@ -117,12 +117,12 @@ class MessageIdentityTest {
 
   @Test
   void aDerivedIdShowsItsBaseAndWhetherItIsNewerThanARecord() {
-    DerivedId id = DerivedId.in(logged("orders", 0, 7, 5_000, Map.of(), "a").id()).orElseThrow();
+    DerivedId id = DerivedId.parse(logged("orders", 0, 7, 5_000, Map.of(), "a").id()).orElseThrow();
     assertEquals(new DerivedId("orders/0/7", 5_000), id);
     assertTrue(id.isNewerThan(3_999));
     assertFalse(id.isNewerThan(4_000));
     for (String other : List.of("order-1", "a~1.2", "~1.0123456789abcdef", "a~.0123456789abcdef")) {
-      assertEquals(Optional.empty(), DerivedId.in(other));
+      assertEquals(Optional.empty(), DerivedId.parse(other));
     }
   }
 

@@ -92,12 +92,12 @@ final class EpochsTest {
     epochs.begin("shop", Long.MAX_VALUE - 1);
     ProducerInstance instance = ProducerInstance.begin("shop", epochs, Machine.REAL);
     assertEquals(Long.MAX_VALUE, instance.epoch());
-    assertEquals(Long.MAX_VALUE - 1, instance.previous());
+    assertEquals(Long.MAX_VALUE - 1, instance.previousEpoch());
   }
 
   @Test
   void withoutAStoredEpochThePreviousOneIsUnknown() {
     ProducerInstance instance = ProducerInstance.begin("shop", new RecentEpochs(), Machine.REAL);
-    assertEquals(LaneNumber.NOT_KNOWN, instance.previous());
+    assertEquals(LaneNumber.NOT_KNOWN, instance.previousEpoch());
   }
 }

@@ -17,18 +17,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class BeanDatabase implements AutoCloseable {
   private final String url;
-  private final @Nullable Own own;
+  private final @Nullable Own embeddedH2;
 
   /**
    * A database that was started here.
    *
-   * @param kept keeps the database alive while it is open
+   * @param keepAliveConnection keeps the database alive while it is open
    */
-  private record Own(Connection kept, Server server) {}
+  private record Own(Connection keepAliveConnection, Server server) {}
 
-  private BeanDatabase(String url, @Nullable Own own) {
+  private BeanDatabase(String url, @Nullable Own embeddedH2) {
     this.url = url;
-    this.own = own;
+    this.embeddedH2 = embeddedH2;
   }
 
   /**
@@ -36,7 +36,7 @@ final class BeanDatabase implements AutoCloseable {
    *
    * @param url {@code jdbc:postgresql://…} or another supported database; null for a new H2
    */
-  static BeanDatabase at(@Nullable String url) throws SQLException {
+  static BeanDatabase openOrStart(@Nullable String url) throws SQLException {
     if (url != null) {
       return new BeanDatabase(url, null);
     }
@@ -53,17 +53,17 @@ final class BeanDatabase implements AutoCloseable {
   }
 
   /** A description of the database. */
-  String name() {
-    return own == null
+  String describe() {
+    return embeddedH2 == null
         ? url.replaceFirst("//.*@", "//").replaceFirst("[?;].*", "")
         : "an H2 database of its own";
   }
 
   /** Connections to a database, to be closed by the caller. */
-  static HikariDataSource pool(String url, int most) {
+  static HikariDataSource newPool(String url, int maxConnections) {
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl(url);
-    config.setMaximumPoolSize(most);
+    config.setMaximumPoolSize(maxConnections);
     config.setMinimumIdle(0);
     config.setConnectionTimeout(5_000);
     return new HikariDataSource(config);
@@ -72,9 +72,9 @@ final class BeanDatabase implements AutoCloseable {
   /** Stops the H2 database, if it was started here. A given database is left as it is. */
   @Override
   public void close() throws SQLException {
-    if (own != null) {
-      own.server.stop();
-      own.kept.close();
+    if (embeddedH2 != null) {
+      embeddedH2.server.stop();
+      embeddedH2.keepAliveConnection.close();
     }
   }
 }

@@ -19,7 +19,7 @@ final class BeanDemo {
    * After this long without a deduction, the example fails and shows what is missing. MongoDB may
    * keep the transaction of a killed service for 90 s.
    */
-  private static final int PATIENCE_SECONDS = 120;
+  private static final int STALL_TIMEOUT_SECONDS = 120;
 
   private static final int LANES = 8;
 
@@ -27,10 +27,10 @@ final class BeanDemo {
   private final DemoOptions options;
   private final PrintStream out = System.out;
   private final Ledger ledger = new Ledger();
-  private final CountDownLatch never = new CountDownLatch(1);
+  private final CountDownLatch sleepLatch = new CountDownLatch(1);
   private final BeanDatabase database;
   private final String topic = "beans.deduct." + Long.toString(System.nanoTime(), 36);
-  private final long start = System.nanoTime();
+  private final long startNanos = System.nanoTime();
 
   private BeanDemo(String broker, DemoOptions options, BeanDatabase database) {
     this.broker = broker;
@@ -45,11 +45,11 @@ final class BeanDemo {
    * @return the exit status: 0 only if every order was committed and deducted once, in each user's
    *     order; 1 if not; 2 if the example could not run to its end
    */
-  static int play(String broker, Supplier<String> startBroker, String[] args) {
+  static int run(String broker, Supplier<String> startBroker, String[] args) {
     try {
       DemoOptions options = DemoOptions.parse(args, startBroker);
-      try (BeanDatabase database = BeanDatabase.at(options.database())) {
-        return new BeanDemo(broker, options, database).play() ? 0 : 1;
+      try (BeanDatabase database = BeanDatabase.openOrStart(options.database())) {
+        return new BeanDemo(broker, options, database).runScenario() ? 0 : 1;
       }
     } catch (InterruptedException interrupted) {
       return 130;
@@ -59,38 +59,40 @@ final class BeanDemo {
     }
   }
 
-  private boolean play() throws InterruptedException, SQLException {
-    try (ShopData beans = ShopData.at(database.url(), topic)) {
+  private boolean runScenario() throws InterruptedException, SQLException {
+    try (ShopData beans = ShopData.connect(database.url(), topic)) {
       beans.prepareBeans(TradeService.USERS);
     }
-    try (BeanDatabase tradeDatabase = BeanDatabase.at(options.database());
-        ShopData tradeData = ShopData.at(tradeDatabase.url(), topic);
+    try (BeanDatabase tradeDatabase = BeanDatabase.openOrStart(options.database());
+        ShopData tradeData = ShopData.connect(tradeDatabase.url(), topic);
         Bowline bowline =
-            Bowline.at(options.address()).connectTimeout(BeanService.WAIT_FOR_BROKER).connect()) {
+            Bowline.at(options.address()).connectTimeout(BeanService.CONNECT_TIMEOUT).connect()) {
       tradeData.prepareTrades();
       TopicSpec orders = TopicSpec.of(topic).lanes(LANES).groups(BeanService.GROUP);
       bowline.admin().ensure(orders.deadLetters(topic + ".dead"));
-      say("%,d orders of %d users to %s", options.orders(), TradeService.USERS, topic);
-      say("the trade service and the bean service each keep theirs in %s", database.name());
+      printWithTime("%,d orders of %d users to %s", options.orders(), TradeService.USERS, topic);
+      printWithTime(
+          "the trade service and the bean service each keep theirs in %s", database.describe());
       TradeService trades =
           new TradeService(bowline, tradeData, new Orders(topic, options.orders()), ledger);
-      BeanServiceProcess beans = playWith(trades);
-      beans.stop(PATIENCE_SECONDS);
+      BeanServiceProcess beans = tradeAndKillBeanService(trades);
+      beans.stop(STALL_TIMEOUT_SECONDS);
     }
-    return printResult(wrongBalances());
+    return printResult(loadDeductionsAndCountWrongBalances());
   }
 
   /** Runs the trades, and kills the bean service on the way; returns its replacement. */
-  private BeanServiceProcess playWith(TradeService trades) throws InterruptedException {
-    BeanServiceProcess beans = startBeans("started");
+  private BeanServiceProcess tradeAndKillBeanService(TradeService trades)
+      throws InterruptedException {
+    BeanServiceProcess beans = startBeanService("started");
     Thread trade = new Thread(trades, "trade-service");
     trade.start();
     try {
-      watchUntil(() -> ledger.processed() >= options.orders() / 3, beans);
+      watchUntil(() -> ledger.countDeducted() >= options.orders() / 3, beans);
       beans.kill();
-      say("bean service %d was killed without warning", beans.pid());
-      beans = startBeans("started in its place");
-      watchUntil(() -> !trade.isAlive() && ledger.account().lost() == 0, beans);
+      printWithTime("bean service %d was killed without warning", beans.pid());
+      beans = startBeanService("started in its place");
+      watchUntil(() -> !trade.isAlive() && ledger.summarize().lost() == 0, beans);
       return beans;
     } finally {
       trades.stop();
@@ -99,17 +101,17 @@ final class BeanDemo {
   }
 
   /** Reads the deductions from the database, after the bean service has closed it. */
-  private int wrongBalances() throws SQLException {
-    try (ShopData beans = ShopData.at(database.url(), topic)) {
-      ledger.applied(beans.deducted());
-      return beans.wrongBalances();
+  private int loadDeductionsAndCountWrongBalances() throws SQLException {
+    try (ShopData beans = ShopData.connect(database.url(), topic)) {
+      ledger.replaceDeductions(beans.readDeductions());
+      return beans.countWrongBalances();
     }
   }
 
-  private BeanServiceProcess startBeans(String how) {
+  private BeanServiceProcess startBeanService(String how) {
     BeanServiceProcess beans =
         BeanServiceProcess.start(options.address(), topic, database.url(), ledger);
-    say("bean service %d %s", beans.pid(), how);
+    printWithTime("bean service %d %s", beans.pid(), how);
     return beans;
   }
 
@@ -123,42 +125,42 @@ final class BeanDemo {
     int processed = -1;
     long movedAt = System.nanoTime();
     for (int tick = 1; !reached.getAsBoolean(); tick++) {
-      Account now = ledger.account();
+      Account now = ledger.summarize();
       if (now.processed() != processed) {
         processed = now.processed();
         movedAt = System.nanoTime();
       }
       beans.requireAlive();
-      if (System.nanoTime() - movedAt > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
-        say("nothing moved for %d s", PATIENCE_SECONDS);
+      if (System.nanoTime() - movedAt > TimeUnit.SECONDS.toNanos(STALL_TIMEOUT_SECONDS)) {
+        printWithTime("nothing moved for %d s", STALL_TIMEOUT_SECONDS);
         return;
       }
       if (tick % 10 == 0) {
-        print(now);
+        printProgress(now);
       }
-      never.await(100, TimeUnit.MILLISECONDS);
+      sleepLatch.await(100, TimeUnit.MILLISECONDS);
     }
-    print(ledger.account());
+    printProgress(ledger.summarize());
   }
 
-  private void print(Account now) {
-    say(
+  private void printProgress(Account now) {
+    printWithTime(
         "%,7d committed %,7d processed %,5d twice",
         now.committed(), now.processed(), now.redelivered());
   }
 
   private boolean printResult(int wrongBalances) {
-    Account end = ledger.account();
-    double seconds = (System.nanoTime() - start) / 1e9;
+    Account end = ledger.summarize();
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     boolean once = end.lost() == 0 && end.appliedTwice() == 0 && wrongBalances == 0;
     boolean good = once && end.outOfOrder() == 0 && end.committed() == options.orders();
     if (wrongBalances > 0) {
-      say("%,d users have another balance than their orders leave", wrongBalances);
+      printWithTime("%,d users have another balance than their orders leave", wrongBalances);
     }
     if (end.failed() > 0) {
-      say("%,d trades failed; the first: %s", end.failed(), ledger.firstFailure());
+      printWithTime("%,d trades failed; the first: %s", end.failed(), ledger.firstFailure());
     }
-    say(
+    printWithTime(
         good
             ? "Every order was committed and deducted once, each user's in order; %,d came twice."
             : "NOT as promised; %,d came twice.",
@@ -178,8 +180,8 @@ final class BeanDemo {
     return good;
   }
 
-  private void say(String format, Object... values) {
-    double seconds = (System.nanoTime() - start) / 1e9;
+  private void printWithTime(String format, Object... values) {
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     out.printf(Locale.ROOT, "%6.1f s  %s%n", seconds, String.format(Locale.ROOT, format, values));
   }
 }

@@ -36,25 +36,25 @@ import javax.sql.DataSource;
  */
 public final class BeanIncident {
   private static final String TOPIC = "beans.deduct";
-  private static final String DEAD = "beans.dead";
+  private static final String DEAD_LETTER_TOPIC = "beans.dead";
   private static final String SOURCE = "trade-service";
   private static final String MAILER = "mailer";
   private static final String ANALYTICS = "analytics";
   private static final int LANES = 4;
   private static final int USERS = 40;
   private static final int ROUNDS = 6;
-  private static final int LOST = 3;
+  private static final int LOST_ORDERS = 3;
   private static final int TOO_LARGE_BYTES = 1_200_000;
-  private static final String PARTNER_IS_DOWN = TradeService.user(12);
-  private static final List<String> WITHOUT_ADDRESS =
-      List.of(TradeService.user(21), TradeService.user(34));
+  private static final String USER_WITH_PARTNER_DOWN = TradeService.userName(12);
+  private static final List<String> USERS_WITHOUT_ADDRESS =
+      List.of(TradeService.userName(21), TradeService.userName(34));
 
   private final String address;
   private final Bowline bowline;
   private final DataSource database;
   private final JdbcOutbox outbox;
-  private final Map<Integer, Integer> numbers = new HashMap<>();
-  private final AtomicInteger deducted = new AtomicInteger();
+  private final Map<Integer, Integer> lastOrderNumberByUser = new HashMap<>();
+  private final AtomicInteger deductedCount = new AtomicInteger();
   private volatile boolean mailServerIsDown = true;
 
   private BeanIncident(String address, Bowline bowline, DataSource database) {
@@ -74,18 +74,19 @@ public final class BeanIncident {
     System.out.println("Starting Kafka, a database and four services …");
     String address = LocalKafka.startNew().address();
     int status;
-    try (BeanDatabase place = BeanDatabase.at(null);
-        HikariDataSource database = BeanDatabase.pool(place.url(), 16);
+    try (BeanDatabase place = BeanDatabase.openOrStart(null);
+        HikariDataSource database = BeanDatabase.newPool(place.url(), 16);
         Bowline bowline = Patience.connect(address)) {
       JdbcSchema.of(database).create();
       BeanIncident incident = new BeanIncident(address, bowline, database);
-      incident.cause();
-      status = incident.tradeWhileRunning(console(args[0], address, place.url()));
+      incident.causeIncident();
+      status = incident.tradeWhileRunning(startConsole(args[0], address, place.url()));
     }
     System.exit(status);
   }
 
-  private static Process console(String program, String address, String store) throws Exception {
+  private static Process startConsole(String program, String address, String store)
+      throws Exception {
     ProcessBuilder how = new ProcessBuilder(program, "console", address, "--allow-changes");
     how.command().addAll(List.of("--store", store, "--key-sequences", SOURCE, "--every", "2s"));
     how.command().add("--timeout=" + Patience.connect().toSeconds() + "s");
@@ -95,24 +96,30 @@ public final class BeanIncident {
   }
 
   /** The relay and the consumers are closed with the connection. */
-  private void cause() throws Exception {
-    TopicSpec spec = TopicSpec.of(TOPIC).lanes(LANES).groups(BeanService.GROUP).deadLetters(DEAD);
+  private void causeIncident() throws Exception {
+    TopicSpec spec =
+        TopicSpec.of(TOPIC).lanes(LANES).groups(BeanService.GROUP).deadLetters(DEAD_LETTER_TOPIC);
     bowline.admin().ensure(spec);
     OutboxRelay.of(outbox, bowline.producer(SOURCE)).start();
     loseOrders();
 
     bowline.admin().ensure(spec.groups(BeanService.GROUP, MAILER, ANALYTICS));
-    orderRounds(ROUNDS);
-    append(List.of(message(3, "a hundred beans"), message(18, "x".repeat(TOO_LARGE_BYTES))));
+    placeOrderRounds(ROUNDS);
+    appendToOutbox(
+        List.of(newMessage(3, "a hundred beans"), newMessage(18, "x".repeat(TOO_LARGE_BYTES))));
     ReliableConsumer beans = startBeanService();
     bowline.consumer(TOPIC, ANALYTICS).rateLimit(2).start(order -> {});
-    bowline.consumer(TOPIC, MAILER).retry(Retry.attempts(1)).deadLetters(DEAD).start(this::mail);
+    bowline
+        .consumer(TOPIC, MAILER)
+        .retry(Retry.attempts(1))
+        .deadLetters(DEAD_LETTER_TOPIC)
+        .start(this::sendMail);
 
     StoredKeys keys = JdbcRetryStore.in(database).keys(TOPIC, BeanService.GROUP);
     Patience.until("a key is parked", () -> !keys.parked(1).isEmpty(), beans::health);
     Patience.until("a gap is found", () -> !beans.gaps().isEmpty(), beans::health);
     Patience.until("a message is refused", () -> !outbox.parked(1).isEmpty());
-    Patience.until("the mailer is done", () -> isDone(MAILER));
+    Patience.until("the mailer is done", () -> hasNoBacklog(MAILER));
     mailServerIsDown = false;
     System.out.println(
         """
@@ -126,12 +133,12 @@ public final class BeanIncident {
 
   /** Deletes orders while the bean service is stopped, as a short retention would. */
   private void loseOrders() throws Exception {
-    orderRounds(1);
+    placeOrderRounds(1);
     try (ReliableConsumer beans = startBeanService()) {
-      Patience.until("the first are deducted", () -> deducted.get() >= USERS, beans::health);
+      Patience.until("the first are deducted", () -> deductedCount.get() >= USERS, beans::health);
     }
-    for (int i = 0; i < LOST; i++) {
-      append(List.of(order(7)));
+    for (int i = 0; i < LOST_ORDERS; i++) {
+      appendToOutbox(List.of(nextOrder(7)));
     }
     Patience.until("the orders are sent", () -> outbox.pending().rows() == 0);
     deleteAllRecords();
@@ -143,36 +150,36 @@ public final class BeanIncident {
     }
   }
 
-  private boolean isDone(String group) {
+  private boolean hasNoBacklog(String group) {
     return bowline.admin().backlog(TOPIC, group).messages() == 0;
   }
 
   /** Places ten orders per second, of which analytics processes two, until the console ends. */
   private int tradeWhileRunning(Process console) throws Exception {
     for (int user = 0; !console.waitFor(100, TimeUnit.MILLISECONDS); user = (user + 1) % USERS) {
-      append(List.of(order(user)));
+      appendToOutbox(List.of(nextOrder(user)));
     }
     return console.exitValue();
   }
 
-  private void orderRounds(int rounds) throws Exception {
+  private void placeOrderRounds(int rounds) throws Exception {
     List<Message> orders = new ArrayList<>();
     for (int i = 0; i < rounds * USERS; i++) {
-      orders.add(order(i % USERS));
+      orders.add(nextOrder(i % USERS));
     }
-    append(orders);
+    appendToOutbox(orders);
   }
 
-  private Message order(int user) {
-    int number = numbers.merge(user, 1, Integer::sum);
-    return message(user, new Order(TradeService.user(user), number, 100).text());
+  private Message nextOrder(int user) {
+    int number = lastOrderNumberByUser.merge(user, 1, Integer::sum);
+    return newMessage(user, new Order(TradeService.userName(user), number, 100).text());
   }
 
-  private static Message message(int user, String text) {
-    return Message.to(TOPIC).key(TradeService.user(user)).text(text);
+  private static Message newMessage(int user, String text) {
+    return Message.to(TOPIC).key(TradeService.userName(user)).text(text);
   }
 
-  private void append(List<Message> messages) throws Exception {
+  private void appendToOutbox(List<Message> messages) throws Exception {
     outbox.inTransaction(connection -> outbox.append(connection, messages));
   }
 
@@ -183,27 +190,27 @@ public final class BeanIncident {
         .retry(Retry.attempts(20).backoff(Duration.ofMinutes(10), Duration.ofHours(1)))
         .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
         .gapStore(JdbcGapStore.in(database))
-        .deadLetters(DEAD)
+        .deadLetters(DEAD_LETTER_TOPIC)
         .parkKey()
-        .start(this::deduct);
+        .start(this::deductBeans);
   }
 
-  private void deduct(Received message) {
-    Order order = BeanService.parse(message);
-    if (order.user().equals(PARTNER_IS_DOWN) && order.number() > 1) {
+  private void deductBeans(Received message) {
+    Order order = BeanService.parseOrder(message);
+    if (order.user().equals(USER_WITH_PARTNER_DOWN) && order.number() > 1) {
       throw new IllegalStateException("The partner of " + order.user() + " does not answer");
     }
-    deducted.incrementAndGet();
-    if (order.user().equals(TradeService.user(7))
+    deductedCount.incrementAndGet();
+    if (order.user().equals(TradeService.userName(7))
         && order.number() > 1
-        && order.number() <= 1 + LOST) {
+        && order.number() <= 1 + LOST_ORDERS) {
       System.out.printf("The lost order %d of %s has arrived.%n", order.number(), order.user());
     }
   }
 
-  private void mail(Received message) throws SocketTimeoutException {
-    Order order = BeanService.parse(message);
-    if (WITHOUT_ADDRESS.contains(order.user()) && order.number() <= ROUNDS) {
+  private void sendMail(Received message) throws SocketTimeoutException {
+    Order order = BeanService.parseOrder(message);
+    if (USERS_WITHOUT_ADDRESS.contains(order.user()) && order.number() <= ROUNDS) {
       throw new Unprocessable("No mail address for " + order.user());
     }
     if (mailServerIsDown && order.number() > ROUNDS / 2) {

@@ -17,10 +17,10 @@ import java.time.Duration;
  */
 public final class BeanService {
   /** A service outlasts a broker that is slow to start, or a machine that is busy. */
-  static final Duration WAIT_FOR_BROKER = Duration.ofMinutes(1);
+  static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
 
   static final String GROUP = "bean-service";
-  static final String DEDUCTED = "deducted ";
+  static final String DEDUCTED_PREFIX = "deducted ";
 
   private final ShopData data;
   private final PrintStream out;
@@ -32,13 +32,13 @@ public final class BeanService {
 
   /** Arguments: the broker's address, the topic of orders, and the database's address. */
   public static void main(String[] args) throws IOException {
-    try (ShopData data = ShopData.at(args[2], args[1])) {
-      new BeanService(data, System.out).serve(args[0], args[1]);
+    try (ShopData data = ShopData.connect(args[2], args[1])) {
+      new BeanService(data, System.out).consumeUntilInputEnds(args[0], args[1]);
     }
   }
 
-  private void serve(String address, String topic) throws IOException {
-    try (Bowline bowline = Bowline.at(address).connectTimeout(WAIT_FOR_BROKER).connect()) {
+  private void consumeUntilInputEnds(String address, String topic) throws IOException {
+    try (Bowline bowline = Bowline.at(address).connectTimeout(CONNECT_TIMEOUT).connect()) {
       // The consumer is drained and closed together with the connection.
       bowline
           .consumer(topic, GROUP)
@@ -57,18 +57,18 @@ public final class BeanService {
     Handler once = data.deductOnce();
     return message -> {
       once.handle(message);
-      print(DEDUCTED + message.text());
+      printAndFlush(DEDUCTED_PREFIX + message.text());
     };
   }
 
-  private void print(String line) {
+  private void printAndFlush(String line) {
     synchronized (out) {
       out.print(line + "\n");
       out.flush();
     }
   }
 
-  static Order parse(Received message) {
+  static Order parseOrder(Received message) {
     try {
       return Order.parse(message.text());
     } catch (RuntimeException malformed) {

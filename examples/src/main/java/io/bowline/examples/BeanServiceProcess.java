@@ -16,13 +16,14 @@ final class BeanServiceProcess {
   private static final Logger log = LoggerFactory.getLogger(BeanServiceProcess.class);
 
   private final Process process;
-  private final Thread reader;
+  private final Thread outputReader;
 
   private BeanServiceProcess(Process process, Ledger ledger) {
     this.process = process;
-    this.reader = new Thread(() -> read(process, ledger), "bean-service-" + process.pid());
-    reader.setDaemon(true);
-    reader.start();
+    this.outputReader =
+        new Thread(() -> readOutput(process, ledger), "bean-service-" + process.pid());
+    outputReader.setDaemon(true);
+    outputReader.start();
   }
 
   /** Starts the service. It ends with this JVM, which closes its standard input. */
@@ -36,20 +37,20 @@ final class BeanServiceProcess {
   }
 
   /** An incomplete line, cut off by a kill, does not count. */
-  private static void read(Process process, Ledger ledger) {
+  private static void readOutput(Process process, Ledger ledger) {
     try (BufferedReader lines =
         new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8))) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        read(line, ledger);
+        recordOutputLine(line, ledger);
       }
     } catch (IOException | RuntimeException cut) {
       log.info("The output of bean service {} ended", process.pid(), cut);
     }
   }
 
-  private static void read(String line, Ledger ledger) {
-    if (line.startsWith(BeanService.DEDUCTED)) {
-      ledger.deducted(Order.parse(line.substring(BeanService.DEDUCTED.length())));
+  private static void recordOutputLine(String line, Ledger ledger) {
+    if (line.startsWith(BeanService.DEDUCTED_PREFIX)) {
+      ledger.recordDeduction(Order.parse(line.substring(BeanService.DEDUCTED_PREFIX.length())));
     }
   }
 
@@ -76,7 +77,7 @@ final class BeanServiceProcess {
   void kill() throws InterruptedException {
     process.toHandle().destroyForcibly();
     process.waitFor();
-    reader.join();
+    outputReader.join();
   }
 
   /** Stops the service, and kills it if that takes longer than this. */
@@ -87,7 +88,7 @@ final class BeanServiceProcess {
       log.debug("The bean service was gone already", gone);
     }
     if (process.waitFor(seconds, TimeUnit.SECONDS)) {
-      reader.join();
+      outputReader.join();
     } else {
       kill();
     }

@@ -16,21 +16,21 @@ import javax.sql.DataSource;
  * that would prevent a second deduction, so that it would be visible.
  */
 final class BeanTables {
-  static final int BEANS_AT_FIRST = 1_000_000;
+  static final int INITIAL_BEANS = 1_000_000;
 
-  private static final String BEANS =
+  private static final String CREATE_BEANS_TABLE =
       "create table if not exists beans ("
           + "run_id varchar(100) not null, user_name varchar(50) not null, beans integer not null,"
           + " primary key (run_id, user_name))";
-  private static final String DEDUCTED =
+  private static final String CREATE_DEDUCTED_TABLE =
       "create table if not exists deducted (run_id varchar(100) not null,"
           + " user_name varchar(50) not null, number integer not null, beans integer not null)";
-  private static final String NOTE = "insert into deducted values (?, ?, ?, ?)";
-  private static final String DEDUCT =
+  private static final String INSERT_DEDUCTION = "insert into deducted values (?, ?, ?, ?)";
+  private static final String UPDATE_BALANCE =
       "update beans set beans = beans - ? where run_id = ? and user_name = ?";
-  private static final String ALL =
+  private static final String SELECT_DEDUCTIONS =
       "select user_name, number, beans from deducted where run_id = ?";
-  private static final String WRONG =
+  private static final String COUNT_WRONG_BALANCES =
       "select count(*) from beans b where b.run_id = ? and b.beans <> ? - coalesce("
           + "(select sum(d.beans) from deducted d"
           + " where d.run_id = b.run_id and d.user_name = b.user_name), 0)";
@@ -49,8 +49,8 @@ final class BeanTables {
     JdbcSchema.of(database).create();
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
-      statement.execute(BEANS);
-      statement.execute(DEDUCTED);
+      statement.execute(CREATE_BEANS_TABLE);
+      statement.execute(CREATE_DEDUCTED_TABLE);
       giveBeans(connection, users);
     }
   }
@@ -60,8 +60,8 @@ final class BeanTables {
         connection.prepareStatement("insert into beans values (?, ?, ?)")) {
       for (int i = 0; i < users; i++) {
         user.setString(1, runId);
-        user.setString(2, TradeService.user(i));
-        user.setInt(3, BEANS_AT_FIRST);
+        user.setString(2, TradeService.userName(i));
+        user.setInt(3, INITIAL_BEANS);
         user.addBatch();
       }
       user.executeBatch();
@@ -69,8 +69,8 @@ final class BeanTables {
   }
 
   void deduct(Order order, Connection connection) throws SQLException {
-    try (PreparedStatement note = connection.prepareStatement(NOTE);
-        PreparedStatement deduct = connection.prepareStatement(DEDUCT)) {
+    try (PreparedStatement note = connection.prepareStatement(INSERT_DEDUCTION);
+        PreparedStatement deduct = connection.prepareStatement(UPDATE_BALANCE)) {
       note.setString(1, runId);
       note.setString(2, order.user());
       note.setInt(3, order.number());
@@ -86,10 +86,10 @@ final class BeanTables {
   }
 
   /** All deductions; an order that was deducted twice is contained twice. */
-  List<Order> deducted(DataSource database) throws SQLException {
+  List<Order> readDeductions(DataSource database) throws SQLException {
     List<Order> orders = new ArrayList<>();
     try (Connection connection = database.getConnection();
-        PreparedStatement select = connection.prepareStatement(ALL)) {
+        PreparedStatement select = connection.prepareStatement(SELECT_DEDUCTIONS)) {
       select.setString(1, runId);
       try (ResultSet row = select.executeQuery()) {
         while (row.next()) {
@@ -101,11 +101,11 @@ final class BeanTables {
   }
 
   /** The number of users whose beans do not match their deductions. */
-  int wrongBalances(DataSource database) throws SQLException {
+  int countWrongBalances(DataSource database) throws SQLException {
     try (Connection connection = database.getConnection();
-        PreparedStatement select = connection.prepareStatement(WRONG)) {
+        PreparedStatement select = connection.prepareStatement(COUNT_WRONG_BALANCES)) {
       select.setString(1, runId);
-      select.setInt(2, BEANS_AT_FIRST);
+      select.setInt(2, INITIAL_BEANS);
       try (ResultSet row = select.executeQuery()) {
         return row.next() ? row.getInt(1) : 0;
       }

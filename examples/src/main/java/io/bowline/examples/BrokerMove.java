@@ -55,21 +55,22 @@ public final class BrokerMove {
   private static final String BILLING = "billing";
   private static final String SHIPPING = "shipping";
   private static final int CUSTOMERS = 100;
-  private static final int PER_TRANSACTION = 10;
-  private static final int MILLIS_APART = 50;
-  private static final int BACKLOG = 1_000;
+  private static final int ORDERS_PER_TRANSACTION = 10;
+  private static final int TRANSACTION_INTERVAL_MILLIS = 50;
+  private static final int BACKLOG_ORDERS = 1_000;
 
   /** This many of the first orders fail until the move is over. */
-  private static final int FAILING = 10;
+  private static final int FAILING_ORDERS = 10;
 
   private final String topic = "orders-" + Long.toString(System.nanoTime(), 36);
-  private final String dead = topic + "-dead";
-  private final TopicSpec spec = TopicSpec.of(topic).groups(BILLING, SHIPPING).deadLetters(dead);
+  private final String deadLetterTopic = topic + "-dead";
+  private final TopicSpec spec =
+      TopicSpec.of(topic).groups(BILLING, SHIPPING).deadLetters(deadLetterTopic);
   private final DataSource database;
   private final JdbcOutbox outbox;
-  private final AtomicInteger orders = new AtomicInteger();
+  private final AtomicInteger orderCount = new AtomicInteger();
   private final AtomicInteger failedTransactions = new AtomicInteger();
-  private final AtomicInteger gaps = new AtomicInteger();
+  private final AtomicInteger gapCount = new AtomicInteger();
   private volatile boolean repaired;
 
   private BrokerMove(DataSource database) throws SQLException {
@@ -100,16 +101,19 @@ public final class BrokerMove {
             .map(kind -> Objects.requireNonNull(BROKERS.get(kind)).get().address())
             .toList();
     boolean fine = false;
-    try (BeanDatabase place = BeanDatabase.at(null);
-        HikariDataSource database = BeanDatabase.pool(place.url(), 32)) {
-      fine = new BrokerMove(database).run(args[0], addresses.get(0), addresses.get(1), place.url());
+    try (BeanDatabase place = BeanDatabase.openOrStart(null);
+        HikariDataSource database = BeanDatabase.newPool(place.url(), 32)) {
+      fine =
+          new BrokerMove(database)
+              .runScenario(args[0], addresses.get(0), addresses.get(1), place.url());
     } catch (Exception | AssertionError failure) {
       System.out.println("RESULT failed: " + failure);
     }
     System.exit(fine ? 0 : 1);
   }
 
-  private boolean run(String program, String from, String to, String store) throws Exception {
+  private boolean runScenario(String program, String from, String to, String store)
+      throws Exception {
     List<String> command =
         List.of(
             program,
@@ -131,9 +135,11 @@ public final class BrokerMove {
       try (Bowline old = Patience.connect(from)) {
         old.admin().ensure(spec);
         ReliableConsumer shipping = startServices(old);
-        var unused = shop.scheduleAtFixedRate(this::order, 0, MILLIS_APART, TimeUnit.MILLISECONDS);
+        var unused =
+            shop.scheduleAtFixedRate(
+                this::placeOrderBatch, 0, TRANSACTION_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         Patience.until(
-            "orders are shipped", () -> count("where service = 'shipping'") > 2 * CUSTOMERS);
+            "orders are shipped", () -> countApplied("where service = 'shipping'") > 2 * CUSTOMERS);
         shipping.pause("to build up a backlog");
         System.out.println("The shop takes 200 orders a second, and shipping falls behind.");
         awaitMoreOrders();
@@ -143,10 +149,10 @@ public final class BrokerMove {
         Health early = startServices(fresh).health();
         System.out.println("  " + early.status() + ": " + early.reason());
 
-        move(command, "Waiting for group " + SHIPPING);
+        runMoveCommand(command, "Waiting for group " + SHIPPING);
         System.out.println("\nThe command is killed, and started again. Shipping catches up.");
         shipping.resume();
-        if (move(command, null) != 0) {
+        if (runMoveCommand(command, null) != 0) {
           throw new IllegalStateException("bowline move has failed");
         }
       }
@@ -155,9 +161,9 @@ public final class BrokerMove {
       awaitMoreOrders();
       shop.shutdown();
       Patience.until("the shop has closed", shop::isTerminated);
-      repair(fresh);
+      retryFailedOrders(fresh);
     }
-    return result();
+    return checkAndPrintResult();
   }
 
   /**
@@ -166,28 +172,28 @@ public final class BrokerMove {
    */
   private ReliableConsumer startServices(Bowline broker) {
     OutboxRelay.of(outbox, broker.producer("shop").watermarks(Duration.ofSeconds(2))).start();
-    consumer(broker, BILLING)
+    configureConsumer(broker, BILLING)
         .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
         .parkKey()
-        .start(handler(BILLING));
-    return consumer(broker, SHIPPING).start(handler(SHIPPING));
+        .start(newInboxHandler(BILLING));
+    return configureConsumer(broker, SHIPPING).start(newInboxHandler(SHIPPING));
   }
 
-  private ConsumerBuilder consumer(Bowline broker, String group) {
+  private ConsumerBuilder configureConsumer(Bowline broker, String group) {
     return broker
         .consumer(spec, group)
         .concurrency(4)
         .gapStore(JdbcGapStore.in(database))
-        .onGap(gap -> gaps.incrementAndGet());
+        .onGap(gap -> gapCount.incrementAndGet());
   }
 
-  private Handler handler(String group) {
+  private Handler newInboxHandler(String group) {
     return JdbcInbox.in(database, group)
         .open()
         .handler(
             (order, connection) -> {
               int number = Integer.parseInt(order.text());
-              if (number < FAILING && !repaired) {
+              if (number < FAILING_ORDERS && !repaired) {
                 throw new Unprocessable("The customer has no account");
               }
               try (PreparedStatement insert =
@@ -199,27 +205,28 @@ public final class BrokerMove {
             });
   }
 
-  private void order() {
+  private void placeOrderBatch() {
     List<Message> batch =
-        IntStream.range(orders.get(), orders.get() + PER_TRANSACTION)
+        IntStream.range(orderCount.get(), orderCount.get() + ORDERS_PER_TRANSACTION)
             .mapToObj(
                 n -> Message.to(topic).key("customer-" + n % CUSTOMERS).text(Integer.toString(n)))
             .toList();
     try {
       outbox.inTransaction(connection -> outbox.append(connection, batch));
-      orders.addAndGet(PER_TRANSACTION);
+      orderCount.addAndGet(ORDERS_PER_TRANSACTION);
     } catch (Exception failure) {
       failedTransactions.incrementAndGet();
     }
   }
 
   private void awaitMoreOrders() {
-    int goal = orders.get() + BACKLOG;
-    Patience.until("more orders are taken", () -> orders.get() >= goal);
+    int goal = orderCount.get() + BACKLOG_ORDERS;
+    Patience.until("more orders are taken", () -> orderCount.get() >= goal);
   }
 
   /** Runs the command, and kills it at the first line that begins with this text. */
-  private static int move(List<String> command, @Nullable String killAt) throws Exception {
+  private static int runMoveCommand(List<String> command, @Nullable String killAt)
+      throws Exception {
     System.out.println(
         "\n$ bowline move OLD NEW TOPIC --store STORE --group billing --group shipping --lanes 12");
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -237,58 +244,58 @@ public final class BrokerMove {
     return process.waitFor();
   }
 
-  private void repair(Bowline broker) {
+  private void retryFailedOrders(Bowline broker) {
     StoredKeys parked = JdbcRetryStore.in(database).keys(topic, BILLING);
-    long all = 2L * orders.get();
-    awaitApplied(() -> all - FAILING - parked.summary().messages());
+    long all = 2L * orderCount.get();
+    awaitApplied(() -> all - FAILING_ORDERS - parked.summary().messages());
     repaired = true;
-    IntStream.range(0, FAILING).forEach(customer -> parked.retry("customer-" + customer));
-    broker.replay(dead, SHIPPING).all().onlyToGroup().run(Patience.limit());
+    IntStream.range(0, FAILING_ORDERS).forEach(customer -> parked.retry("customer-" + customer));
+    broker.replay(deadLetterTopic, SHIPPING).all().onlyToGroup().run(Patience.limit());
     awaitApplied(() -> all);
   }
 
   /** Gives up only without progress: the slower the machine, the more the outbox has collected. */
   private void awaitApplied(LongSupplier goal) {
-    for (long applied = count(""); applied < goal.getAsLong(); applied = count("")) {
-      System.out.printf("  %d of %d are applied%n", applied, 2 * orders.get());
-      long next = applied + 5 * BACKLOG;
+    for (long applied = countApplied(""); applied < goal.getAsLong(); applied = countApplied("")) {
+      System.out.printf("  %d of %d are applied%n", applied, 2 * orderCount.get());
+      long next = applied + 5 * BACKLOG_ORDERS;
       boolean reached =
           Patience.holdsWithin(
-              Patience.limit(), () -> count("") >= Math.min(next, goal.getAsLong()));
-      if (!reached && count("") == applied) {
+              Patience.limit(), () -> countApplied("") >= Math.min(next, goal.getAsLong()));
+      if (!reached && countApplied("") == applied) {
         return; // the result counts the rest as lost
       }
     }
   }
 
   /** A dead letter lets later orders pass, so its replay is not counted as out of order. */
-  private boolean result() {
-    long once = number("select count(*) from (select distinct service, n from applied)");
-    long lost = 2L * orders.get() - once;
-    long twice = count("") - once;
+  private boolean checkAndPrintResult() {
+    long once = queryNumber("select count(*) from (select distinct service, n from applied)");
+    long lost = 2L * orderCount.get() - once;
+    long twice = countApplied("") - once;
     long outOfOrder =
-        number(
+        queryNumber(
             ("select count(*) from (select n, lag(n) over (partition by service, mod(n, %s) order"
                  + " by turn) as earlier from applied where service = 'billing' or n >= %s) where"
                  + " earlier > n")
-                .formatted(CUSTOMERS, FAILING));
+                .formatted(CUSTOMERS, FAILING_ORDERS));
     int allGaps =
-        gaps.get()
+        gapCount.get()
             + spec.groups().stream()
                 .mapToInt(group -> JdbcGapStore.in(database).gaps(topic, group).size())
                 .sum();
     System.out.printf(
         "RESULT orders=%d lost=%d twice=%d outOfOrder=%d gaps=%d failedTransactions=%d%n",
-        orders.get(), lost, twice, outOfOrder, allGaps, failedTransactions.get());
+        orderCount.get(), lost, twice, outOfOrder, allGaps, failedTransactions.get());
     return LongStream.of(lost, twice, outOfOrder, allGaps, failedTransactions.get())
         .allMatch(wrong -> wrong == 0);
   }
 
-  private long count(String where) {
-    return number("select count(*) from applied " + where);
+  private long countApplied(String where) {
+    return queryNumber("select count(*) from applied " + where);
   }
 
-  private long number(String query) {
+  private long queryNumber(String query) {
     try (Connection connection = database.getConnection();
         Statement sql = connection.createStatement();
         ResultSet row = sql.executeQuery(query)) {

@@ -25,20 +25,20 @@ record DemoOptions(String address, int orders, @Nullable String database) {
     for (int i = 0; i < args.length; i++) {
       if (args[i].equals("--orders")) {
         i++;
-        orders = orders(i < args.length ? args[i] : "");
+        orders = parseOrderCount(i < args.length ? args[i] : "");
       } else if (args[i].equals("--database")) {
         i++;
-        database = database(i < args.length ? args[i] : "");
+        database = requireDatabaseAddress(i < args.length ? args[i] : "");
       } else if (args[i].contains("://") && address == null) {
         address = args[i];
       } else {
-        throw usage("'" + args[i] + "' is neither an address nor an option");
+        throw usageError("'" + args[i] + "' is neither an address nor an option");
       }
     }
     return new DemoOptions(address == null ? startBroker.get() : address, orders, database);
   }
 
-  private static int orders(String text) {
+  private static int parseOrderCount(String text) {
     try {
       int orders = Integer.parseInt(text);
       if (orders > 0) {
@@ -47,17 +47,17 @@ record DemoOptions(String address, int orders, @Nullable String database) {
     } catch (NumberFormatException notANumber) {
       // The error is thrown below, as for a number that is too small.
     }
-    throw usage("--orders takes a whole number from 1, not '" + text + "'");
+    throw usageError("--orders takes a whole number from 1, not '" + text + "'");
   }
 
-  private static String database(String text) {
+  private static String requireDatabaseAddress(String text) {
     if (text.startsWith("jdbc:") || text.matches("mongodb(\\+srv)?://.+")) {
       return text;
     }
-    throw usage("--database takes an address that begins with jdbc: or mongodb://");
+    throw usageError("--database takes an address that begins with jdbc: or mongodb://");
   }
 
-  private static IllegalArgumentException usage(String wrong) {
+  private static IllegalArgumentException usageError(String wrong) {
     return new IllegalArgumentException(
         wrong
             + ". Usage: demo [kafka|rabbitmq|rocketmq] [address] [--orders N]"

@@ -22,38 +22,38 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FencedLock {
   private final PrintStream out = System.out;
-  private final BeanDatabase home;
+  private final BeanDatabase lockDatabase;
 
-  private FencedLock(BeanDatabase home) {
-    this.home = home;
+  private FencedLock(BeanDatabase lockDatabase) {
+    this.lockDatabase = lockDatabase;
   }
 
   /** Runs the example. */
   public static void main(String[] args) throws Exception {
-    System.exit(play(args.length > 0 ? args[0] : null) ? 0 : 1);
+    System.exit(run(args.length > 0 ? args[0] : null) ? 0 : 1);
   }
 
   /** Runs the example, and returns whether the paused process was refused and wrote nothing. */
-  static boolean play(@Nullable String url) throws Exception {
-    try (BeanDatabase home = BeanDatabase.at(url)) {
-      return new FencedLock(home).play();
+  static boolean run(@Nullable String url) throws Exception {
+    try (BeanDatabase home = BeanDatabase.openOrStart(url)) {
+      return new FencedLock(home).runScenario();
     }
   }
 
-  private boolean play() throws Exception {
-    out.printf("Locks and their fence are in %s%n", home.name());
-    try (HikariDataSource database = BeanDatabase.pool(home.url(), 2);
+  private boolean runScenario() throws Exception {
+    out.printf("Locks and their fence are in %s%n", lockDatabase.describe());
+    try (HikariDataSource database = BeanDatabase.newPool(lockDatabase.url(), 2);
         Connection open = database.getConnection()) {
       JdbcSchema.of(database).create();
-      prepare(open);
-      boolean refused = theFirstIsRefused(open);
-      String settler = settler(open);
+      recreateTable(open);
+      boolean refused = runHoldersAndCheckRefusal(open);
+      String settler = readLastWriter(open);
       out.printf("RESULT refused=%b settled by %s%n", refused, settler);
       return refused && settler.equals("second 1");
     }
   }
 
-  private static void prepare(Connection open) throws SQLException {
+  private static void recreateTable(Connection open) throws SQLException {
     try (Statement statement = open.createStatement()) {
       statement.execute("drop table if exists settled");
       statement.execute(
@@ -62,33 +62,33 @@ public final class FencedLock {
     }
   }
 
-  private static String settler(Connection open) throws SQLException {
+  private static String readLastWriter(Connection open) throws SQLException {
     try (Statement statement = open.createStatement();
         ResultSet row = statement.executeQuery("select settler, times from settled")) {
       return row.next() ? row.getString(1) + " " + row.getInt(2) : "none";
     }
   }
 
-  private boolean theFirstIsRefused(Connection open) throws Exception {
+  private boolean runHoldersAndCheckRefusal(Connection open) throws Exception {
     try (Holder first = new Holder("first")) {
-      long token = first.hear(LockHolder.HOLDS);
+      long token = first.expectToken(LockHolder.HOLDS_PREFIX);
       out.printf("first holds the lock with token %d, and is stopped%n", token);
-      first.signal("STOP");
+      first.sendSignal("STOP");
       while (isRenewing(open)) {
-        first.signal("CONT");
-        first.signal("STOP");
+        first.sendSignal("CONT");
+        first.sendSignal("STOP");
       }
       try (Holder second = new Holder("second")) {
-        long later = second.hear(LockHolder.HOLDS);
+        long later = second.expectToken(LockHolder.HOLDS_PREFIX);
         out.printf("second holds the lock with token %d, since the lease ran out%n", later);
-        second.write();
-        out.printf("second wrote with token %d%n", second.hear(LockHolder.WROTE));
+        second.allowWrite();
+        out.printf("second wrote with token %d%n", second.expectToken(LockHolder.WROTE_PREFIX));
       }
-      first.signal("CONT");
-      first.write();
-      String said = first.line();
+      first.sendSignal("CONT");
+      first.allowWrite();
+      String said = first.readStatusLine();
       out.println("first goes on, believes to hold the lock, and writes: " + said);
-      return said.startsWith(LockHolder.REFUSED);
+      return said.startsWith(LockHolder.REFUSED_PREFIX);
     }
   }
 
@@ -109,16 +109,16 @@ public final class FencedLock {
   /** A process that holds the lock until it is closed. */
   private final class Holder implements AutoCloseable {
     private final Process process;
-    private final BufferedReader said;
+    private final BufferedReader output;
 
     Holder(String name) throws IOException {
-      process = OwnJvm.start(LockHolder.class, home.url(), name);
-      said = process.inputReader(UTF_8);
+      process = OwnJvm.start(LockHolder.class, lockDatabase.url(), name);
+      output = process.inputReader(UTF_8);
     }
 
     /** The next line of the example's output; log lines are skipped. */
-    String line() throws IOException {
-      for (String line = said.readLine(); line != null; line = said.readLine()) {
+    String readStatusLine() throws IOException {
+      for (String line = output.readLine(); line != null; line = output.readLine()) {
         if (line.matches("(HOLDS|WROTE|REFUSED) .*")) {
           return line;
         }
@@ -126,20 +126,20 @@ public final class FencedLock {
       throw new IOException("The holder ended before its demo did");
     }
 
-    long hear(String word) throws IOException {
-      String line = line();
+    long expectToken(String word) throws IOException {
+      String line = readStatusLine();
       if (!line.startsWith(word)) {
         throw new IOException("Instead of " + word + "the holder said " + line);
       }
       return Long.parseLong(line.substring(word.length()));
     }
 
-    void write() throws IOException {
+    void allowWrite() throws IOException {
       process.getOutputStream().write('\n');
       process.getOutputStream().flush();
     }
 
-    void signal(String name) throws IOException, InterruptedException {
+    void sendSignal(String name) throws IOException, InterruptedException {
       String[] send = {"/bin/sh", "-c", "kill -" + name + " \"$1\"", "signal", "" + process.pid()};
       if (new ProcessBuilder(send).start().waitFor() != 0) {
         throw new IOException("SIG" + name + " did not reach the holder");

@@ -37,19 +37,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GapAlarm {
   private static final int LANES = 4;
-  private static final int FIRST = 20;
-  private static final int LAST = 3;
-  private static final int LOST = 2;
+  private static final int ORDERS_BEFORE_LOSS = 20;
+  private static final int ORDERS_AFTER_LOSS = 3;
+  private static final int LOST_ORDERS = 2;
   private static final String GROUP = "bean-service";
   private static final String KEY = "user-7";
 
   private final PrintStream out = System.out;
   private final String address;
   private final String topic = "beans.deduct." + Long.toString(System.nanoTime(), 36);
-  private final InMemoryGapStore completed = new InMemoryGapStore();
-  private final InMemorySentLog sent = new InMemorySentLog();
+  private final InMemoryGapStore gapStore = new InMemoryGapStore();
+  private final InMemorySentLog sentLog = new InMemorySentLog();
   private final BlockingQueue<Gap> alarms = new LinkedBlockingQueue<>();
-  private final Semaphore done = new Semaphore(0);
+  private final Semaphore handledOrders = new Semaphore(0);
 
   GapAlarm(String address) {
     this.address = address;
@@ -58,65 +58,67 @@ public final class GapAlarm {
   /** Runs the example. */
   public static void main(String[] args) throws InterruptedException, ExecutionException {
     String address = args.length > 0 ? args[0] : Servers.kafka().address();
-    System.exit(new GapAlarm(address).play() ? 0 : 1);
+    System.exit(new GapAlarm(address).run() ? 0 : 1);
   }
 
   /** Runs the example, and returns whether exactly the lost messages were reported. */
-  boolean play() throws InterruptedException, ExecutionException {
+  boolean run() throws InterruptedException, ExecutionException {
     Instant start = Instant.now();
     Gap alarm;
     try (Bowline bowline = Bowline.connect(address)) {
       bowline.admin().ensure(TopicSpec.of(topic).lanes(LANES).groups(GROUP));
-      try (ReliableProducer producer = open(bowline)) {
-        send(producer, FIRST);
-        try (ReliableConsumer beans = start(bowline)) {
-          await(FIRST, beans);
+      try (ReliableProducer producer = openProducer(bowline)) {
+        sendOrders(producer, ORDERS_BEFORE_LOSS);
+        try (ReliableConsumer beans = startConsumer(bowline)) {
+          awaitHandled(ORDERS_BEFORE_LOSS, beans);
         }
-        Receipt lastLost = send(producer, LOST);
-        lose(lastLost);
-        out.printf("Lost on purpose: %d orders of %s, the last at %s%n", LOST, KEY, lastLost);
-        send(producer, LAST);
-        try (ReliableConsumer beans = start(bowline)) {
-          await(LAST, beans);
+        Receipt lastLost = sendOrders(producer, LOST_ORDERS);
+        deleteRecordsThrough(lastLost);
+        out.printf(
+            "Lost on purpose: %d orders of %s, the last at %s%n", LOST_ORDERS, KEY, lastLost);
+        sendOrders(producer, ORDERS_AFTER_LOSS);
+        try (ReliableConsumer beans = startConsumer(bowline)) {
+          awaitHandled(ORDERS_AFTER_LOSS, beans);
           alarm = alarms.poll(Patience.limit().toSeconds(), TimeUnit.SECONDS);
         }
       }
     }
     out.printf("ALARM %s%n", alarm);
-    return reported(start, alarm);
+    return checkAndPrintReport(start, alarm);
   }
 
-  private boolean reported(Instant start, @Nullable Gap alarm) {
+  private boolean checkAndPrintReport(Instant start, @Nullable Gap alarm) {
     Scope scope = new Scope(topic, GROUP, start, Instant.now());
-    GapReport report = GapReport.make(scope, sent, completed);
+    GapReport report = GapReport.make(scope, sentLog, gapStore);
     out.print(report.text());
     long missing = report.sources().stream().mapToLong(source -> source.counts().missing()).sum();
-    boolean named = alarm != null && alarm.to() - alarm.from() + 1 == LOST && alarms.isEmpty();
-    out.printf("RESULT lost=%d named=%b missing=%d%n", LOST, named, missing);
-    return named && missing == LOST;
+    boolean named =
+        alarm != null && alarm.to() - alarm.from() + 1 == LOST_ORDERS && alarms.isEmpty();
+    out.printf("RESULT lost=%d named=%b missing=%d%n", LOST_ORDERS, named, missing);
+    return named && missing == LOST_ORDERS;
   }
 
-  private ReliableProducer open(Bowline bowline) {
-    return bowline.producer("trade-service").sentLog(sent, Duration.ofSeconds(1)).open();
+  private ReliableProducer openProducer(Bowline bowline) {
+    return bowline.producer("trade-service").sentLog(sentLog, Duration.ofSeconds(1)).open();
   }
 
-  private ReliableConsumer start(Bowline bowline) {
+  private ReliableConsumer startConsumer(Bowline bowline) {
     return bowline
         .consumer(topic, GROUP)
-        .gapStore(completed)
+        .gapStore(gapStore)
         .onGap(alarms::add)
-        .start(message -> done.release());
+        .start(message -> handledOrders.release());
   }
 
-  private void await(int count, ReliableConsumer beans) throws InterruptedException {
-    if (!done.tryAcquire(count, Patience.limit().toSeconds(), TimeUnit.SECONDS)) {
+  private void awaitHandled(int count, ReliableConsumer beans) throws InterruptedException {
+    if (!handledOrders.tryAcquire(count, Patience.limit().toSeconds(), TimeUnit.SECONDS)) {
       throw new IllegalStateException(
           "Some of " + count + " orders did not come: " + beans.health());
     }
   }
 
   /** Sends this many messages of one user, each confirmed; returns the result of the last. */
-  private Receipt send(ReliableProducer producer, int count) {
+  private Receipt sendOrders(ReliableProducer producer, int count) {
     Message order = Message.to(topic).key(KEY).text("100");
     Receipt receipt = producer.send(order).join();
     for (int i = 1; i < count; i++) {
@@ -125,7 +127,7 @@ public final class GapAlarm {
     return receipt;
   }
 
-  private void lose(Receipt last) throws InterruptedException, ExecutionException {
+  private void deleteRecordsThrough(Receipt last) throws InterruptedException, ExecutionException {
     deleteBefore(address, topic, last.lane(), Long.parseLong(last.position()) + 1);
   }
 

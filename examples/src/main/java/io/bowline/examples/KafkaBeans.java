@@ -3,7 +3,7 @@ package io.bowline.examples;
 
 import io.bowline.testkit.servers.Servers;
 
-/** Runs the bean example on Kafka; see {@link BeanDemo#play}. */
+/** Runs the bean example on Kafka; see {@link BeanDemo#run}. */
 public final class KafkaBeans {
   private KafkaBeans() {}
 
@@ -11,7 +11,7 @@ public final class KafkaBeans {
    * Arguments: {@code [kafka://host:port] [--orders N]}; without an address, a broker is started.
    */
   public static void main(String[] args) {
-    System.exit(BeanDemo.play("kafka", KafkaBeans::startBroker, args));
+    System.exit(BeanDemo.run("kafka", KafkaBeans::startBroker, args));
   }
 
   /** A short session, so that the lanes of the killed bean service are reassigned soon. */

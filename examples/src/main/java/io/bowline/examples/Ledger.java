@@ -12,12 +12,12 @@ import java.util.Set;
  * the end as stored in its tables. Thread-safe.
  */
 final class Ledger {
-  private final Set<Order> committed = new HashSet<>();
-  private final Set<Order> deducted = new HashSet<>();
-  private final Map<String, Integer> lastNumber = new HashMap<>();
-  private int failed;
+  private final Set<Order> committedOrders = new HashSet<>();
+  private final Set<Order> deductedOrders = new HashSet<>();
+  private final Map<String, Integer> lastNumberByUser = new HashMap<>();
+  private int failedCount;
   private String firstFailure = "";
-  private int redelivered;
+  private int redeliveredCount;
   private int outOfOrder;
   private int appliedTwice;
 
@@ -38,44 +38,45 @@ final class Ledger {
     }
   }
 
-  synchronized void committed(Order order) {
-    committed.add(order);
+  synchronized void recordCommit(Order order) {
+    committedOrders.add(order);
   }
 
-  synchronized void failed(Order order, Throwable failure) {
-    failed++;
+  synchronized void recordFailure(Order order, Throwable failure) {
+    failedCount++;
     if (firstFailure.isEmpty()) {
       firstFailure = order.text() + ": " + failure.getMessage();
     }
   }
 
-  synchronized void deducted(Order order) {
-    if (!deducted.add(order)) {
-      redelivered++;
+  synchronized void recordDeduction(Order order) {
+    if (!deductedOrders.add(order)) {
+      redeliveredCount++;
       return;
     }
-    int last = lastNumber.getOrDefault(order.user(), 0);
+    int last = lastNumberByUser.getOrDefault(order.user(), 0);
     if (order.number() < last) {
       outOfOrder++;
     }
-    lastNumber.put(order.user(), Math.max(last, order.number()));
+    lastNumberByUser.put(order.user(), Math.max(last, order.number()));
   }
 
   /** Replaces the reported deductions by those in the tables. */
-  synchronized void applied(List<Order> inTables) {
-    deducted.clear();
-    deducted.addAll(inTables);
-    appliedTwice = inTables.size() - deducted.size();
+  synchronized void replaceDeductions(List<Order> inTables) {
+    deductedOrders.clear();
+    deductedOrders.addAll(inTables);
+    appliedTwice = inTables.size() - deductedOrders.size();
   }
 
-  synchronized Account account() {
-    int processed = (int) committed.stream().filter(deducted::contains).count();
-    return new Account(committed.size(), failed, processed, redelivered, outOfOrder, appliedTwice);
+  synchronized Account summarize() {
+    int processed = (int) committedOrders.stream().filter(deductedOrders::contains).count();
+    return new Account(
+        committedOrders.size(), failedCount, processed, redeliveredCount, outOfOrder, appliedTwice);
   }
 
   /** The number of different deducted orders, committed or not. */
-  synchronized int processed() {
-    return deducted.size();
+  synchronized int countDeducted() {
+    return deductedOrders.size();
   }
 
   synchronized String firstFailure() {

@@ -24,17 +24,17 @@ import java.time.Duration;
  * {@code HOLDS <token>}, then {@code WROTE <token>} or {@code REFUSED <why>}.
  */
 public final class LockHolder {
-  static final String HOLDS = "HOLDS ";
-  static final String WROTE = "WROTE ";
-  static final String REFUSED = "REFUSED ";
+  static final String HOLDS_PREFIX = "HOLDS ";
+  static final String WROTE_PREFIX = "WROTE ";
+  static final String REFUSED_PREFIX = "REFUSED ";
 
   /** The time after which the lock of a paused holder is free; short, to keep the example short. */
   static final Duration LEASE = Duration.ofSeconds(2);
 
   private static final String USER = "user-7";
   private static final String REALM = "beans";
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
-  private static final String SETTLE =
+  private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(60);
+  private static final String SETTLE_SQL =
       "update settled set settler = ?, times = times + 1 where who = '" + USER + "'";
 
   private LockHolder() {}
@@ -43,12 +43,12 @@ public final class LockHolder {
   public static void main(String[] args) throws Exception {
     PrintStream out = System.out;
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-    try (HikariDataSource database = BeanDatabase.pool(args[0], 2);
+    try (HikariDataSource database = BeanDatabase.newPool(args[0], 2);
         LeasedLocks locks = LeasedLocks.in(JdbcLockLeases.in(database, REALM), LEASE);
-        HeldLock lock = locks.take(USER, PATIENCE).orElseThrow()) {
-      out.println(HOLDS + lock.token());
+        HeldLock lock = locks.take(USER, LOCK_TIMEOUT).orElseThrow()) {
+      out.println(HOLDS_PREFIX + lock.token());
       waitForWork(in);
-      out.println(settled(database, lock, args[1]));
+      out.println(writeBehindFence(database, lock, args[1]));
     }
   }
 
@@ -61,7 +61,7 @@ public final class LockHolder {
     }
   }
 
-  private static String settled(HikariDataSource database, HeldLock lock, String settler)
+  private static String writeBehindFence(HikariDataSource database, HeldLock lock, String settler)
       throws SQLException {
     try (Connection connection = database.getConnection()) {
       connection.setAutoCommit(false);
@@ -69,14 +69,14 @@ public final class LockHolder {
         JdbcFence.of(REALM).pass(connection, lock);
       } catch (FencedOff later) {
         connection.rollback();
-        return REFUSED + later.getMessage();
+        return REFUSED_PREFIX + later.getMessage();
       }
-      try (PreparedStatement settle = connection.prepareStatement(SETTLE)) {
+      try (PreparedStatement settle = connection.prepareStatement(SETTLE_SQL)) {
         settle.setString(1, settler);
         settle.executeUpdate();
       }
       connection.commit();
-      return WROTE + lock.token();
+      return WROTE_PREFIX + lock.token();
     }
   }
 }

@@ -29,27 +29,27 @@ import org.bson.Document;
 final class MongoShopData implements ShopData {
   private final MongoClient client;
   private final String database;
-  private final String run;
+  private final String runId;
   private final MongoOutbox outbox;
 
-  MongoShopData(String address, String run) {
+  MongoShopData(String address, String runId) {
     ConnectionString parsed = new ConnectionString(address);
     this.client = MongoClients.create(parsed);
     this.database = Objects.requireNonNullElse(parsed.getDatabase(), "beans");
-    this.run = run;
-    this.outbox = MongoOutbox.in(client, database, run).keySequences(TradeService.SOURCE);
+    this.runId = runId;
+    this.outbox = MongoOutbox.in(client, database, runId).keySequences(TradeService.SOURCE);
   }
 
   private MongoCollection<Document> collection(String name) {
     return client.getDatabase(database).getCollection(name);
   }
 
-  private Document document(Order order) {
-    return new Document("run", run).append("order", order.text());
+  private Document toDocument(Order order) {
+    return new Document("run", runId).append("order", order.text());
   }
 
-  private String account(String user) {
-    return run + " " + user;
+  private String accountId(String user) {
+    return runId + " " + user;
   }
 
   @Override
@@ -63,10 +63,10 @@ final class MongoShopData implements ShopData {
   }
 
   @Override
-  public void trade(Order order, Message message) throws Exception {
+  public void saveTrade(Order order, Message message) throws Exception {
     outbox.inTransaction(
         session -> {
-          collection("trades").insertOne(session, document(order));
+          collection("trades").insertOne(session, toDocument(order));
           return outbox.append(session, message);
         });
   }
@@ -77,25 +77,25 @@ final class MongoShopData implements ShopData {
     collection("beans")
         .insertMany(
             IntStream.range(0, users)
-                .mapToObj(TradeService::user)
+                .mapToObj(TradeService::userName)
                 .map(
                     user ->
-                        new Document("_id", account(user))
-                            .append("run", run)
-                            .append("beans", BeanTables.BEANS_AT_FIRST))
+                        new Document("_id", accountId(user))
+                            .append("run", runId)
+                            .append("beans", BeanTables.INITIAL_BEANS))
                 .toList());
   }
 
   @Override
   public Handler deductOnce() {
     return MongoInbox.in(client, database, BeanService.GROUP)
-        .handler((message, session) -> deduct(BeanService.parse(message), session));
+        .handler((message, session) -> deductBeans(BeanService.parseOrder(message), session));
   }
 
-  private void deduct(Order order, ClientSession session) {
-    collection("deducted").insertOne(session, document(order));
+  private void deductBeans(Order order, ClientSession session) {
+    collection("deducted").insertOne(session, toDocument(order));
     if (collection("beans")
-            .updateOne(session, eq(account(order.user())), Updates.inc("beans", -order.beans()))
+            .updateOne(session, eq(accountId(order.user())), Updates.inc("beans", -order.beans()))
             .getMatchedCount()
         != 1) {
       throw new IllegalArgumentException("No user has the name " + order.user());
@@ -103,22 +103,23 @@ final class MongoShopData implements ShopData {
   }
 
   @Override
-  public List<Order> deducted() {
+  public List<Order> readDeductions() {
     return collection("deducted")
-        .find(eq("run", run))
+        .find(eq("run", runId))
         .map(one -> Order.parse(one.getString("order")))
         .into(new ArrayList<>());
   }
 
   @Override
-  public int wrongBalances() {
+  public int countWrongBalances() {
     Map<String, Integer> spent =
-        deducted().stream()
-            .collect(Collectors.toMap(order -> account(order.user()), Order::beans, Integer::sum));
+        readDeductions().stream()
+            .collect(
+                Collectors.toMap(order -> accountId(order.user()), Order::beans, Integer::sum));
     int wrong = 0;
-    for (Document account : collection("beans").find(eq("run", run))) {
+    for (Document account : collection("beans").find(eq("run", runId))) {
       if (account.getInteger("beans")
-          != BeanTables.BEANS_AT_FIRST - spent.getOrDefault(account.getString("_id"), 0)) {
+          != BeanTables.INITIAL_BEANS - spent.getOrDefault(account.getString("_id"), 0)) {
         wrong++;
       }
     }

@@ -31,7 +31,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class OutboxWithJdbc {
   private static final int TRADES = 200;
-  private static final int FAILS = 5;
+  private static final int FAIL_EVERY_NTH_TRADE = 5;
   private static final int USERS = 20;
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -39,7 +39,7 @@ public final class OutboxWithJdbc {
   private final String topic = "trades." + Long.toString(System.nanoTime(), 36);
   private final String address;
   private final HikariDataSource database;
-  private final Set<String> arrived = new ConcurrentSkipListSet<>();
+  private final Set<String> arrivedTrades = new ConcurrentSkipListSet<>();
 
   OutboxWithJdbc(String address, HikariDataSource database) {
     this.address = address;
@@ -50,38 +50,38 @@ public final class OutboxWithJdbc {
   public static void main(String[] args) throws Exception {
     String address = args.length > 0 ? args[0] : Servers.kafka().address();
     boolean right;
-    try (BeanDatabase place = BeanDatabase.at(args.length > 1 ? args[1] : null);
-        HikariDataSource database = BeanDatabase.pool(place.url(), 8)) {
-      right = new OutboxWithJdbc(address, database).play();
+    try (BeanDatabase place = BeanDatabase.openOrStart(args.length > 1 ? args[1] : null);
+        HikariDataSource database = BeanDatabase.newPool(place.url(), 8)) {
+      right = new OutboxWithJdbc(address, database).run();
     }
     System.exit(right ? 0 : 1);
   }
 
   /** Runs the example, and returns whether exactly the messages of the committed trades arrived. */
-  boolean play() throws Exception {
-    prepare();
+  boolean run() throws Exception {
+    createTables();
     JdbcOutbox outbox = JdbcOutbox.in(database, topic).keySequences("trade-service");
     try (Bowline bowline = Bowline.connect(address)) {
       bowline.admin().ensure(TopicSpec.of(topic).lanes(4).groups("beans"));
       try (ReliableConsumer beans =
-              bowline.consumer(topic, "beans").start(message -> arrived.add(message.text()));
+              bowline.consumer(topic, "beans").start(message -> arrivedTrades.add(message.text()));
           OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) {
-        int failed = trade(outbox);
-        Set<String> expected = trades();
+        int failed = runTrades(outbox);
+        Set<String> expected = readCommittedTrades();
         long end = System.nanoTime() + Patience.limit().toNanos();
-        while (!arrived.containsAll(expected) && System.nanoTime() - end < 0) {
+        while (!arrivedTrades.containsAll(expected) && System.nanoTime() - end < 0) {
           LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
         }
-        boolean right = arrived.equals(expected);
+        boolean right = arrivedTrades.equals(expected);
         out.printf(
             "RESULT committed=%d rolled back=%d arrived=%d right=%b (%s, %s)%n",
-            expected.size(), failed, arrived.size(), right, beans.group(), relay.health());
+            expected.size(), failed, arrivedTrades.size(), right, beans.group(), relay.health());
         return right;
       }
     }
   }
 
-  private void prepare() throws SQLException {
+  private void createTables() throws SQLException {
     JdbcSchema.of(database).create();
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
@@ -92,17 +92,18 @@ public final class OutboxWithJdbc {
   }
 
   /** Runs the trades, and returns how many failed. */
-  private int trade(JdbcOutbox outbox) throws Exception {
+  private int runTrades(JdbcOutbox outbox) throws Exception {
     int failed = 0;
     for (int i = 0; i < TRADES; i++) {
       String trade = "trade-" + i;
-      String user = TradeService.user(i % USERS);
-      boolean fails = i % FAILS == 0;
+      String user = TradeService.userName(i % USERS);
+      boolean fails = i % FAIL_EVERY_NTH_TRADE == 0;
       try {
         outbox.inTransaction(
             connection -> {
-              insert(connection, trade);
-              return appended(outbox, connection, Message.to(topic).key(user).text(trade), fails);
+              insertTrade(connection, trade);
+              return appendAndMaybeFail(
+                  outbox, connection, Message.to(topic).key(user).text(trade), fails);
             });
       } catch (IllegalStateException rolledBack) {
         failed++;
@@ -111,7 +112,7 @@ public final class OutboxWithJdbc {
     return failed;
   }
 
-  private void insert(Connection connection, String trade) throws SQLException {
+  private void insertTrade(Connection connection, String trade) throws SQLException {
     try (PreparedStatement row = connection.prepareStatement("insert into trade values (?, ?)")) {
       row.setString(1, topic);
       row.setString(2, trade);
@@ -119,7 +120,7 @@ public final class OutboxWithJdbc {
     }
   }
 
-  private static String appended(
+  private static String appendAndMaybeFail(
       JdbcOutbox outbox, Connection connection, Message message, boolean fails)
       throws SQLException {
     String id = outbox.append(connection, message);
@@ -129,7 +130,7 @@ public final class OutboxWithJdbc {
     return id;
   }
 
-  private Set<String> trades() throws SQLException {
+  private Set<String> readCommittedTrades() throws SQLException {
     Set<String> all = new TreeSet<>();
     try (Connection connection = database.getConnection();
         PreparedStatement select =

@@ -38,9 +38,9 @@ import javax.sql.DataSource;
  */
 public final class PartnerOutage {
   private static final int USERS = 5;
-  private static final int ORDERS = 10;
-  private static final String WAITING = TradeService.user(0);
-  private static final Order MALFORMED = new Order(TradeService.user(1), 4, 100);
+  private static final int ORDERS_PER_USER = 10;
+  private static final String WAITING_USER = TradeService.userName(0);
+  private static final Order MALFORMED_ORDER = new Order(TradeService.userName(1), 4, 100);
 
   private final PrintStream out = System.out;
   private final String topic = "beans." + Long.toString(System.nanoTime(), 36);
@@ -49,7 +49,7 @@ public final class PartnerOutage {
   private final DataSource database;
 
   /** The numbers of each user's orders, as they were handled. */
-  private final Map<String, List<Integer>> handled = new ConcurrentHashMap<>();
+  private final Map<String, List<Integer>> handledNumbersByUser = new ConcurrentHashMap<>();
 
   private volatile boolean partnerIsDown = true;
 
@@ -68,9 +68,9 @@ public final class PartnerOutage {
     }
     String address = args.length > 0 ? args[0] : Servers.kafka().address();
     boolean right;
-    try (BeanDatabase place = BeanDatabase.at(args.length > 1 ? args[1] : null);
-        HikariDataSource database = BeanDatabase.pool(place.url(), 8)) {
-      right = new PartnerOutage(address, database).play();
+    try (BeanDatabase place = BeanDatabase.openOrStart(args.length > 1 ? args[1] : null);
+        HikariDataSource database = BeanDatabase.newPool(place.url(), 8)) {
+      right = new PartnerOutage(address, database).run();
     }
     System.exit(right ? 0 : 1);
   }
@@ -78,7 +78,7 @@ public final class PartnerOutage {
   /**
    * Runs the example, and returns whether every order was deducted once, and each user's in order.
    */
-  boolean play() throws SQLException {
+  boolean run() throws SQLException {
     tables.prepare(database, USERS);
     StoredKeys keys = JdbcRetryStore.in(database).keys(topic, BeanService.GROUP);
     try (Bowline bowline = Patience.connect(address);
@@ -87,46 +87,48 @@ public final class PartnerOutage {
           .admin()
           .ensure(
               TopicSpec.of(topic).lanes(1).groups(BeanService.GROUP).deadLetters(topic + ".dead"));
-      order(bowline);
+      sendOrders(bowline);
 
-      int held = ORDERS + (ORDERS - MALFORMED.number() + 1);
-      try (ReliableConsumer beans = start(bowline, inbox)) {
+      int held = ORDERS_PER_USER + (ORDERS_PER_USER - MALFORMED_ORDER.number() + 1);
+      try (ReliableConsumer beans = startBeanService(bowline, inbox)) {
         Patience.until(
             "all orders are deducted or stored",
-            () -> count() == USERS * ORDERS - held && keys.summary().messages() >= held,
+            () ->
+                countHandled() == USERS * ORDERS_PER_USER - held
+                    && keys.summary().messages() >= held,
             beans::health);
-        out.printf("%d orders are deducted, and %d wait in the store%n", count(), held);
+        out.printf("%d orders are deducted, and %d wait in the store%n", countHandled(), held);
       }
 
-      try (ReliableConsumer restarted = start(bowline, inbox)) {
+      try (ReliableConsumer restarted = startBeanService(bowline, inbox)) {
         StoredKey parked = keys.parked(1).get(0);
         String user = parked.key().orElseThrow();
         out.printf("After a restart %s is still parked: %s%n", user, parked.reason());
         keys.edit(
             // As `bowline retries edit` does.
-            user, parked.messageId(), MALFORMED.text().getBytes(UTF_8));
+            user, parked.messageId(), MALFORMED_ORDER.text().getBytes(UTF_8));
 
-        out.printf("The partner of %s is back%n", WAITING);
+        out.printf("The partner of %s is back%n", WAITING_USER);
         partnerIsDown = false;
-        keys.retry(WAITING); // ends the back-off, as `bowline retries retry` does
+        keys.retry(WAITING_USER); // ends the back-off, as `bowline retries retry` does
         Patience.until("the store is empty", () -> keys.summary().keys() == 0, restarted::health);
       }
     }
-    return report();
+    return checkAndPrintResult();
   }
 
-  private void order(Bowline bowline) {
+  private void sendOrders(Bowline bowline) {
     try (ReliableProducer trades = bowline.producer("trade-service").open()) {
-      for (int i = 0; i < USERS * ORDERS; i++) {
-        Order order = new Order(TradeService.user(i % USERS), i / USERS + 1, 100);
-        String text = order.equals(MALFORMED) ? "a hundred beans" : order.text();
+      for (int i = 0; i < USERS * ORDERS_PER_USER; i++) {
+        Order order = new Order(TradeService.userName(i % USERS), i / USERS + 1, 100);
+        String text = order.equals(MALFORMED_ORDER) ? "a hundred beans" : order.text();
         trades.send(Message.to(topic).key(order.user()).text(text)).join();
       }
     }
   }
 
   /** Starts the bean service, which remembers nothing of an earlier one. */
-  private ReliableConsumer start(Bowline bowline, JdbcInbox inbox) {
+  private ReliableConsumer startBeanService(Bowline bowline, JdbcInbox inbox) {
     RetryStore store = JdbcRetryStore.in(database);
     return bowline
         .consumer(topic, BeanService.GROUP)
@@ -139,26 +141,29 @@ public final class PartnerOutage {
   }
 
   private void deduct(Received message, Connection connection) throws SQLException {
-    Order order = BeanService.parse(message);
-    if (partnerIsDown && order.user().equals(WAITING)) {
+    Order order = BeanService.parseOrder(message);
+    if (partnerIsDown && order.user().equals(WAITING_USER)) {
       throw new IllegalStateException("The partner of " + order.user() + " does not answer");
     }
     tables.deduct(order, connection);
-    handled.computeIfAbsent(order.user(), any -> new CopyOnWriteArrayList<>()).add(order.number());
+    handledNumbersByUser
+        .computeIfAbsent(order.user(), any -> new CopyOnWriteArrayList<>())
+        .add(order.number());
   }
 
-  private int count() {
-    return handled.values().stream().mapToInt(List::size).sum();
+  private int countHandled() {
+    return handledNumbersByUser.values().stream().mapToInt(List::size).sum();
   }
 
-  private boolean report() throws SQLException {
-    List<Integer> numbers = IntStream.rangeClosed(1, ORDERS).boxed().toList();
-    int deducted = tables.deducted(database).size();
-    boolean inOrder = handled.values().stream().allMatch(numbers::equals);
-    boolean right = deducted == USERS * ORDERS && inOrder && tables.wrongBalances(database) == 0;
+  private boolean checkAndPrintResult() throws SQLException {
+    List<Integer> numbers = IntStream.rangeClosed(1, ORDERS_PER_USER).boxed().toList();
+    int deducted = tables.readDeductions(database).size();
+    boolean inOrder = handledNumbersByUser.values().stream().allMatch(numbers::equals);
+    boolean right =
+        deducted == USERS * ORDERS_PER_USER && inOrder && tables.countWrongBalances(database) == 0;
     out.printf(
         "RESULT ordered=%d deducted=%d in order=%b right=%b%n",
-        USERS * ORDERS, deducted, inOrder, right);
+        USERS * ORDERS_PER_USER, deducted, inOrder, right);
     return right;
   }
 }

@@ -36,7 +36,7 @@ public final class PaymentReminders {
   private final JdbcOutbox outbox;
 
   /** When the reminder of each trade arrived. */
-  private final Map<String, Instant> arrived = new ConcurrentHashMap<>();
+  private final Map<String, Instant> arrivalsByTrade = new ConcurrentHashMap<>();
 
   PaymentReminders(String address, DataSource database) {
     this.address = address;
@@ -48,9 +48,9 @@ public final class PaymentReminders {
   public static void main(String[] args) throws Exception {
     String address = args.length > 0 ? args[0] : Servers.kafka().address();
     boolean right;
-    try (BeanDatabase place = BeanDatabase.at(args.length > 1 ? args[1] : null);
-        HikariDataSource database = BeanDatabase.pool(place.url(), 8)) {
-      right = new PaymentReminders(address, database).play();
+    try (BeanDatabase place = BeanDatabase.openOrStart(args.length > 1 ? args[1] : null);
+        HikariDataSource database = BeanDatabase.newPool(place.url(), 8)) {
+      right = new PaymentReminders(address, database).run();
     }
     System.exit(right ? 0 : 1);
   }
@@ -59,34 +59,34 @@ public final class PaymentReminders {
    * Runs the example, and returns whether only the reminder of the unpaid trade arrived, and not
    * early.
    */
-  boolean play() throws Exception {
+  boolean run() throws Exception {
     JdbcSchema.of(database).create();
     try (Bowline bowline = Patience.connect(address)) {
       bowline.admin().ensure(TopicSpec.of(topic).lanes(1).groups(topic));
       try (ReliableConsumer mail =
               bowline
                   .consumer(topic, topic)
-                  .start(message -> arrived.putIfAbsent(message.text(), Instant.now()));
+                  .start(message -> arrivalsByTrade.putIfAbsent(message.text(), Instant.now()));
           OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer("trade-service")).start()) {
         Instant due = Instant.now().plus(TIME_TO_PAY);
-        trade(due);
+        scheduleReminders(due);
         // The reminders have one key and this is the last, so the others would arrive before it.
         Patience.until(
             "a reminder arrives",
-            () -> arrived.containsKey("unpaid"),
+            () -> arrivalsByTrade.containsKey("unpaid"),
             () -> List.of(mail.health(), relay.health()));
-        Duration late = Duration.between(due, arrived.getOrDefault("unpaid", due));
-        boolean right = arrived.keySet().equals(Set.of("unpaid")) && !late.isNegative();
+        Duration late = Duration.between(due, arrivalsByTrade.getOrDefault("unpaid", due));
+        boolean right = arrivalsByTrade.keySet().equals(Set.of("unpaid")) && !late.isNegative();
         out.printf(
             "RESULT reminded=%s late=%d ms still scheduled=%d right=%b%n",
-            arrived.keySet(), late.toMillis(), outbox.countScheduled(9), right);
+            arrivalsByTrade.keySet(), late.toMillis(), outbox.countScheduled(9), right);
         return right;
       }
     }
   }
 
   /** A service makes each of these calls in the transaction that changes its trade. */
-  private void trade(Instant due) throws Exception {
+  private void scheduleReminders(Instant due) throws Exception {
     outbox.inTransaction(
         connection -> {
           for (String trade : List.of("paid", "extended", "unpaid")) {

@@ -3,7 +3,7 @@ package io.bowline.examples;
 
 import io.bowline.testkit.servers.Servers;
 
-/** Runs the bean example on RabbitMQ; see {@link BeanDemo#play}. */
+/** Runs the bean example on RabbitMQ; see {@link BeanDemo#run}. */
 public final class RabbitBeans {
   private RabbitBeans() {}
 
@@ -12,6 +12,6 @@ public final class RabbitBeans {
    * started.
    */
   public static void main(String[] args) {
-    System.exit(BeanDemo.play("rabbitmq", () -> Servers.rabbitmq().address(), args));
+    System.exit(BeanDemo.run("rabbitmq", () -> Servers.rabbitmq().address(), args));
   }
 }

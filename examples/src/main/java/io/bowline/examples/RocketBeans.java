@@ -3,7 +3,7 @@ package io.bowline.examples;
 
 import io.bowline.testkit.servers.Servers;
 
-/** Runs the bean example on RocketMQ; see {@link BeanDemo#play}. */
+/** Runs the bean example on RocketMQ; see {@link BeanDemo#run}. */
 public final class RocketBeans {
   private RocketBeans() {}
 
@@ -12,7 +12,7 @@ public final class RocketBeans {
    * started.
    */
   public static void main(String[] args) {
-    System.exit(BeanDemo.play("rocketmq", RocketBeans::startBroker, args));
+    System.exit(BeanDemo.run("rocketmq", RocketBeans::startBroker, args));
   }
 
   /** A short lease, so that the messages of the killed bean service are redelivered soon. */

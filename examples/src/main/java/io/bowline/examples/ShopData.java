@@ -14,7 +14,7 @@ interface ShopData extends AutoCloseable {
    *
    * @param run the topic of the orders, which is also the name of the outbox
    */
-  static ShopData at(String address, String run) {
+  static ShopData connect(String address, String run) {
     return address.startsWith("jdbc:")
         ? new SqlShopData(address, run)
         : new MongoShopData(address, run);
@@ -27,7 +27,7 @@ interface ShopData extends AutoCloseable {
   OutboxStore outbox();
 
   /** Stores a trade and its message in one transaction. */
-  void trade(Order order, Message message) throws Exception;
+  void saveTrade(Order order, Message message) throws Exception;
 
   /** Creates what is missing for beans and the inbox, and gives each user beans. */
   void prepareBeans(int users) throws SQLException;
@@ -36,10 +36,10 @@ interface ShopData extends AutoCloseable {
   Handler deductOnce();
 
   /** All deductions; an order that was deducted twice is contained twice. */
-  List<Order> deducted() throws SQLException;
+  List<Order> readDeductions() throws SQLException;
 
   /** The number of users whose beans do not match their deductions. */
-  int wrongBalances() throws SQLException;
+  int countWrongBalances() throws SQLException;
 
   @Override
   void close();

@@ -21,7 +21,7 @@ final class SqlShopData implements ShopData {
   private @Nullable JdbcInbox inbox;
 
   SqlShopData(String address, String run) {
-    database = BeanDatabase.pool(address, ConsumerBuilder.DEFAULT_CONCURRENCY + 1);
+    database = BeanDatabase.newPool(address, ConsumerBuilder.DEFAULT_CONCURRENCY + 1);
     trades = new TradeTable(run);
     beans = new BeanTables(run);
     outbox = JdbcOutbox.in(database, run).keySequences(TradeService.SOURCE);
@@ -29,7 +29,7 @@ final class SqlShopData implements ShopData {
 
   @Override
   public void prepareTrades() throws SQLException {
-    TradeTable.prepare(database);
+    TradeTable.createTables(database);
   }
 
   @Override
@@ -38,7 +38,7 @@ final class SqlShopData implements ShopData {
   }
 
   @Override
-  public void trade(Order order, Message message) throws Exception {
+  public void saveTrade(Order order, Message message) throws Exception {
     outbox.inTransaction(
         connection -> {
           trades.insert(order, connection);
@@ -55,17 +55,17 @@ final class SqlShopData implements ShopData {
   public Handler deductOnce() {
     inbox = JdbcInbox.in(database, BeanService.GROUP).open();
     return inbox.handler(
-        (message, connection) -> beans.deduct(BeanService.parse(message), connection));
+        (message, connection) -> beans.deduct(BeanService.parseOrder(message), connection));
   }
 
   @Override
-  public List<Order> deducted() throws SQLException {
-    return beans.deducted(database);
+  public List<Order> readDeductions() throws SQLException {
+    return beans.readDeductions(database);
   }
 
   @Override
-  public int wrongBalances() throws SQLException {
-    return beans.wrongBalances(database);
+  public int countWrongBalances() throws SQLException {
+    return beans.countWrongBalances(database);
   }
 
   @Override

@@ -20,14 +20,14 @@ final class TradeService implements Runnable {
   static final String SOURCE = "trade-service";
 
   private static final Logger log = LoggerFactory.getLogger(TradeService.class);
-  private static final int BEANS = 100;
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(90);
+  private static final int BEANS_PER_ORDER = 100;
+  private static final long DRAIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final Bowline bowline;
   private final ShopData database;
   private final String topic;
-  private final int orders;
+  private final int orderCount;
   private final Ledger ledger;
   private volatile boolean stopped;
 
@@ -41,7 +41,7 @@ final class TradeService implements Runnable {
     this.bowline = bowline;
     this.database = database;
     this.topic = topic.name();
-    this.orders = topic.count();
+    this.orderCount = topic.count();
     this.ledger = ledger;
   }
 
@@ -54,16 +54,16 @@ final class TradeService implements Runnable {
   record Orders(String name, int count) {}
 
   /** The name of the user with this index, counted from 0. */
-  static String user(int which) {
-    return "user-" + which;
+  static String userName(int index) {
+    return "user-" + index;
   }
 
   @Override
   public void run() {
     OutboxStore outbox = database.outbox();
     try (OutboxRelay relay = OutboxRelay.of(outbox, bowline.producer(SOURCE)).start()) {
-      for (int i = 0; i < orders && !stopped; i++) {
-        trade(new Order(user(i % USERS), i / USERS + 1, BEANS));
+      for (int i = 0; i < orderCount && !stopped; i++) {
+        commitTrade(new Order(userName(i % USERS), i / USERS + 1, BEANS_PER_ORDER));
       }
       awaitSent(outbox);
       log.info("The trade service ends: {}", relay.health());
@@ -75,18 +75,18 @@ final class TradeService implements Runnable {
     stopped = true;
   }
 
-  private void trade(Order order) {
+  private void commitTrade(Order order) {
     try {
-      database.trade(order, Message.to(topic).key(order.user()).text(order.text()));
-      ledger.committed(order);
+      database.saveTrade(order, Message.to(topic).key(order.user()).text(order.text()));
+      ledger.recordCommit(order);
     } catch (Exception failure) {
-      ledger.failed(order, failure);
+      ledger.recordFailure(order, failure);
     }
   }
 
   /** Messages that are left are sent by the next relay of this outbox. */
   private void awaitSent(OutboxStore outbox) {
-    long end = System.nanoTime() + PATIENCE_NANOS;
+    long end = System.nanoTime() + DRAIN_TIMEOUT_NANOS;
     while (!stopped && outbox.pending().rows() > 0 && System.nanoTime() - end < 0) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }

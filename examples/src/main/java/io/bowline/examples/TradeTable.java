@@ -10,7 +10,7 @@ import javax.sql.DataSource;
 
 /** The table of trades, in the same database as the outbox. */
 final class TradeTable {
-  private static final String TRADES =
+  private static final String CREATE_TRADES_TABLE =
       "create table if not exists trades (run_id varchar(100) not null,"
           + " user_name varchar(50) not null, number integer not null, beans integer not null)";
   private static final String INSERT = "insert into trades values (?, ?, ?, ?)";
@@ -25,11 +25,11 @@ final class TradeTable {
   }
 
   /** Creates the table, and those of the outbox. */
-  static void prepare(DataSource database) throws SQLException {
+  static void createTables(DataSource database) throws SQLException {
     JdbcSchema.of(database).create();
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
-      statement.execute(TRADES);
+      statement.execute(CREATE_TRADES_TABLE);
     }
   }
 

@@ -18,7 +18,7 @@ class BeanDemoIT {
   void aBeanServiceThatEndsUnexpectedlyIsAnErrorAndNotALoss() throws Exception {
     String[] args = {Servers.kafka().address(), "--orders", "30000"};
     CompletableFuture<Integer> status =
-        CompletableFuture.supplyAsync(() -> BeanDemo.play("kafka", () -> "", args));
+        CompletableFuture.supplyAsync(() -> BeanDemo.run("kafka", () -> "", args));
     Patience.until("the bean service", () -> beanService().isPresent());
 
     beanService().orElseThrow().destroyForcibly();
@@ -31,7 +31,7 @@ class BeanDemoIT {
     String[] args = {
       Servers.kafka().address(), "--orders", "1500", "--database", Servers.mongoDb().address()
     };
-    assertEquals(0, BeanDemo.play("kafka", () -> "", args));
+    assertEquals(0, BeanDemo.run("kafka", () -> "", args));
   }
 
   private static Optional<ProcessHandle> beanService() {

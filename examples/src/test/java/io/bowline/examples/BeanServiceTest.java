@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 class BeanServiceTest {
   private static final String TOPIC = "beans.deduct";
 
-  private final ShopData data = ShopData.at("jdbc:h2:mem:bean-service", TOPIC);
-  private final Order order = new Order(TradeService.user(0), 1, 100);
+  private final ShopData data = ShopData.connect("jdbc:h2:mem:bean-service", TOPIC);
+  private final Order order = new Order(TradeService.userName(0), 1, 100);
 
   @BeforeEach
   void prepare() throws SQLException {
@@ -40,7 +40,7 @@ class BeanServiceTest {
         new PrintStream(new ByteArrayOutputStream(), true, UTF_8) {
           @Override
           public void print(String line) {
-            assertEquals(BeanService.DEDUCTED + order.text() + "\n", line);
+            assertEquals(BeanService.DEDUCTED_PREFIX + order.text() + "\n", line);
             inTablesWhenReported.add(deducted());
           }
         };
@@ -53,7 +53,7 @@ class BeanServiceTest {
 
   private List<Order> deducted() {
     try {
-      return data.deducted();
+      return data.readDeductions();
     } catch (SQLException failure) {
       throw new AssertionError(failure);
     }

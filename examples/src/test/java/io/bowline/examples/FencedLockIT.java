@@ -8,6 +8,6 @@ import org.junit.jupiter.api.Test;
 class FencedLockIT {
   @Test
   void aHolderPausedPastItsLeaseIsFencedOff() throws Exception {
-    assertTrue(FencedLock.play(null));
+    assertTrue(FencedLock.run(null));
   }
 }

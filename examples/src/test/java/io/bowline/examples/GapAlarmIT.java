@@ -9,6 +9,6 @@ import org.junit.jupiter.api.Test;
 class GapAlarmIT {
   @Test
   void deletedMessagesAreReportedAsAGap() throws Exception {
-    assertTrue(new GapAlarm(Servers.kafka().address()).play());
+    assertTrue(new GapAlarm(Servers.kafka().address()).run());
   }
 }

@@ -11,53 +11,53 @@ class LedgerTest {
 
   @Test
   void committedButNotDeductedIsLost() {
-    ledger.committed(new Order("a", 1, 100));
-    ledger.committed(new Order("a", 2, 100));
-    ledger.deducted(new Order("a", 1, 100));
+    ledger.recordCommit(new Order("a", 1, 100));
+    ledger.recordCommit(new Order("a", 2, 100));
+    ledger.recordDeduction(new Order("a", 1, 100));
 
-    assertEquals(1, ledger.account().lost());
+    assertEquals(1, ledger.summarize().lost());
   }
 
   @Test
   void deductedButNotCommittedMakesGoodForNothing() {
-    ledger.committed(new Order("a", 1, 100));
-    ledger.deducted(new Order("a", 2, 100));
+    ledger.recordCommit(new Order("a", 1, 100));
+    ledger.recordDeduction(new Order("a", 2, 100));
 
-    assertEquals(1, ledger.account().lost());
+    assertEquals(1, ledger.summarize().lost());
   }
 
   @Test
   void aSecondDeductionIsARedeliveryAndNoDisorder() {
-    ledger.deducted(new Order("a", 1, 100));
-    ledger.deducted(new Order("a", 2, 100));
-    ledger.deducted(new Order("a", 1, 100));
+    ledger.recordDeduction(new Order("a", 1, 100));
+    ledger.recordDeduction(new Order("a", 2, 100));
+    ledger.recordDeduction(new Order("a", 1, 100));
 
-    assertEquals(1, ledger.account().redelivered());
-    assertEquals(0, ledger.account().outOfOrder());
+    assertEquals(1, ledger.summarize().redelivered());
+    assertEquals(0, ledger.summarize().outOfOrder());
   }
 
   @Test
   void inTheEndTheTablesSayWhatWasDeducted() {
     Order first = new Order("a", 1, 100);
     Order second = new Order("a", 2, 100);
-    ledger.committed(first);
-    ledger.committed(second);
-    ledger.deducted(first);
-    ledger.deducted(second);
-    assertEquals(0, ledger.account().lost());
-    ledger.applied(List.of(first, first));
+    ledger.recordCommit(first);
+    ledger.recordCommit(second);
+    ledger.recordDeduction(first);
+    ledger.recordDeduction(second);
+    assertEquals(0, ledger.summarize().lost());
+    ledger.replaceDeductions(List.of(first, first));
 
-    assertEquals(1, ledger.account().lost());
-    assertEquals(1, ledger.account().appliedTwice());
+    assertEquals(1, ledger.summarize().lost());
+    assertEquals(1, ledger.summarize().appliedTwice());
   }
 
   @Test
   void aFirstDeductionAfterALaterOneIsOutOfOrder() {
-    ledger.deducted(new Order("a", 2, 100));
-    ledger.deducted(new Order("b", 1, 100));
-    ledger.deducted(new Order("a", 1, 100));
-    ledger.deducted(new Order("a", 3, 100));
+    ledger.recordDeduction(new Order("a", 2, 100));
+    ledger.recordDeduction(new Order("b", 1, 100));
+    ledger.recordDeduction(new Order("a", 1, 100));
+    ledger.recordDeduction(new Order("a", 3, 100));
 
-    assertEquals(1, ledger.account().outOfOrder());
+    assertEquals(1, ledger.summarize().outOfOrder());
   }
 }

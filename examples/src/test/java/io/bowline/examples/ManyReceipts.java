@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class ManyReceipts {
   /** Generous, since a busy machine is no failure. */
-  private static final long MOST_MINUTES = 10;
+  private static final long MAX_MINUTES = 10;
 
   private final int keys;
   private final int[] latest;
@@ -39,7 +39,7 @@ final class ManyReceipts {
     ManyReceipts receipts = new ManyReceipts(Integer.parseInt(args[3]), Integer.parseInt(args[4]));
     try (Bowline bowline = Patience.connect(args[0]);
         ReliableConsumer consumer = bowline.consumer(args[1], args[2]).start(receipts::take)) {
-      boolean all = receipts.left.await(MOST_MINUTES, TimeUnit.MINUTES);
+      boolean all = receipts.left.await(MAX_MINUTES, TimeUnit.MINUTES);
       long live = ManySends.liveMiB();
       DrainReport report = consumer.close(Duration.ofMinutes(1));
       System.out.printf(

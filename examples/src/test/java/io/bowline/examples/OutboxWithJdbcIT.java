@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 class OutboxWithJdbcIT {
   @Test
   void exactlyWhatWasCommittedArrives() throws Exception {
-    try (BeanDatabase place = BeanDatabase.at(null);
-        HikariDataSource database = BeanDatabase.pool(place.url(), 8)) {
-      assertTrue(new OutboxWithJdbc(Servers.kafka().address(), database).play());
+    try (BeanDatabase place = BeanDatabase.openOrStart(null);
+        HikariDataSource database = BeanDatabase.newPool(place.url(), 8)) {
+      assertTrue(new OutboxWithJdbc(Servers.kafka().address(), database).run());
     }
   }
 }

@@ -13,8 +13,8 @@ class PartnerOutageTest {
   void storedOrdersSurviveARestartAndAreDeductedOnceAndInOrder() throws SQLException {
     String broker = InMemoryBroker.named("partner-outage").address();
     try (HikariDataSource database =
-        BeanDatabase.pool("jdbc:h2:mem:partner-outage;DB_CLOSE_DELAY=-1", 8)) {
-      assertTrue(new PartnerOutage(broker, database).play());
+        BeanDatabase.newPool("jdbc:h2:mem:partner-outage;DB_CLOSE_DELAY=-1", 8)) {
+      assertTrue(new PartnerOutage(broker, database).run());
     }
   }
 }

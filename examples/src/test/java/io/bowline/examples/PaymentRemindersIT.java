@@ -32,8 +32,8 @@ final class PaymentRemindersIT {
 
   private static void play(BrokerServer broker) throws Exception {
     String url = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
-    try (HikariDataSource database = BeanDatabase.pool(url, 8)) {
-      assertTrue(new PaymentReminders(broker.address(), database).play());
+    try (HikariDataSource database = BeanDatabase.newPool(url, 8)) {
+      assertTrue(new PaymentReminders(broker.address(), database).run());
     }
   }
 }

@@ -65,8 +65,8 @@ final class RetryingService implements AutoCloseable {
     for (int left = in.readInt(); left > 0; left--) {
       service.startUntilStep(new FailingTopic(Path.of(in.readUTF()), Step.valueOf(in.readUTF())));
     }
-    parent.joined();
-    parent.awaitLeave();
+    parent.reportReady();
+    parent.awaitStopRequest();
     Runtime.getRuntime().halt(0);
   }
 
@@ -81,13 +81,13 @@ final class RetryingService implements AutoCloseable {
 
   private ReliableConsumer start(
       FailingTopic topic, Breakpoint breakpoint, UnaryOperator<ConsumerBuilder> settings) {
-    RetryStore store = JdbcRetryStore.in(breakpoint.around(DataSource.class, database));
+    RetryStore store = JdbcRetryStore.in(breakpoint.wrap(DataSource.class, database));
     Connected broker =
-        new Connected(breakpoint.around(Transport.class, transport), config, opened -> {});
+        new Connected(breakpoint.wrap(Transport.class, transport), config, opened -> {});
     ConsumerBuilder member =
         new ConsumerBuilder(broker, topic.name(), topic.group())
             .retry(Retry.forever().backoff(BACKOFF, BACKOFF))
-            .retryStore(breakpoint.around(RetryStore.class, store), Duration.ZERO);
+            .retryStore(breakpoint.wrap(RetryStore.class, store), Duration.ZERO);
     ReliableConsumer consumer =
         settings.apply(member).start(message -> topic.handle(message, breakpoint::retried));
     consumers.add(consumer);

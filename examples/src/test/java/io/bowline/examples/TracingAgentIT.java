@@ -92,7 +92,7 @@ final class TracingAgentIT {
 
   private void assertTraces(String broker, boolean bridged) throws Exception {
     List<String> output;
-    try (BeanDatabase database = BeanDatabase.at(Servers.postgres().address())) {
+    try (BeanDatabase database = BeanDatabase.openOrStart(Servers.postgres().address())) {
       output = run(JavaCommand.of(TracedService.class, broker, database.url(), "" + bridged));
     }
     assertEquals(0, Collections.frequency(output, "OTHER TRACE"), "handlers in another trace");

@@ -50,7 +50,7 @@ import org.springframework.util.ClassUtils;
 @AutoConfiguration
 public final class BowlineAutoConfiguration {
 
-  static final String NO_OUTBOX =
+  static final String NO_OUTBOX_MESSAGE =
       "bowline.outbox.name is set, but there is no outbox: it needs spring-jdbc and one"
           + " DataSource, or a primary one. Add spring-boot-starter-jdbc and"
           + " spring.datasource.url, or remove the property. For MongoDB, add"
@@ -60,12 +60,13 @@ public final class BowlineAutoConfiguration {
   @Bean
   ServiceTopics bowlineServiceTopics(
       BowlineProperties settings, TopicProperties properties, ObjectProvider<Access> access) {
-    Optional<BrokerAccess> found = access.stream().flatMap(one -> one.found.stream()).findAny();
+    Optional<BrokerAccess> found =
+        access.stream().flatMap(one -> one.brokerAccess.stream()).findAny();
     return new ServiceTopics(
         settings,
         properties,
         found.filter(one -> one.system().equals("memory")).isPresent(),
-        found.filter(one -> !one.queues().isEmpty()).isPresent());
+        found.filter(one -> !one.queueProperties().isEmpty()).isPresent());
   }
 
   @Bean
@@ -85,7 +86,7 @@ public final class BowlineAutoConfiguration {
       ConfigurableListableBeanFactory beans) {
     String system =
         access.stream()
-            .flatMap(one -> one.found.stream())
+            .flatMap(one -> one.brokerAccess.stream())
             .findAny()
             .map(BrokerAccess::system)
             .orElse("");
@@ -122,7 +123,7 @@ public final class BowlineAutoConfiguration {
     return () -> {
       if (BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, OutboxStore.class).length
           == 0) {
-        throw new IllegalStateException(NO_OUTBOX);
+        throw new IllegalStateException(NO_OUTBOX_MESSAGE);
       }
     };
   }
@@ -142,24 +143,25 @@ public final class BowlineAutoConfiguration {
     Runnable connect =
         () -> {
           if (!settings.topics().isEmpty()) {
-            topics.createListed(declared.getIfUnique(BowlineAutoConfiguration::ambiguous));
+            topics.createListed(
+                declared.getIfUnique(BowlineAutoConfiguration::throwAmbiguousBroker));
           }
         };
     return new BrokerConnection(
         declared::getObject, "", connect, () -> {}, new ShutdownTime(context.getEnvironment()));
   }
 
-  private static Bowline ambiguous() {
+  private static Bowline throwAmbiguousBroker() {
     throw new IllegalStateException(
         "bowline.topics needs one broker, and there are several beans of type Bowline. Mark one"
             + " with @Primary, or remove the property and call admin().ensure on each");
   }
 
   /** How to reach the broker, if there is an address. Closing it removes copies of key stores. */
-  record Access(Optional<BrokerAccess> found) implements AutoCloseable {
+  record Access(Optional<BrokerAccess> brokerAccess) implements AutoCloseable {
     @Override
     public void close() {
-      found.ifPresent(access -> access.release().run());
+      brokerAccess.ifPresent(access -> access.release().run());
     }
   }
 
@@ -177,8 +179,8 @@ public final class BowlineAutoConfiguration {
     BrokerConnection bowlineConnection(
         Access given, BowlineProperties settings, ApplicationContext context) {
       return given
-          .found
-          .map(access -> connection(access, settings, context))
+          .brokerAccess
+          .map(access -> createConnection(access, settings, context))
           .orElseGet(
               () ->
                   new BrokerConnection(
@@ -189,11 +191,11 @@ public final class BowlineAutoConfiguration {
     @Bean(destroyMethod = "")
     @Lazy
     Bowline bowline(BrokerConnection connection) {
-      return connection.evenIfAway();
+      return connection.getEvenIfUnreachable();
     }
   }
 
-  private static BrokerConnection connection(
+  private static BrokerConnection createConnection(
       BrokerAccess access, BowlineProperties settings, ApplicationContext beans) {
     beans.getBean(ProducerProperties.class).requireTimeFor(settings.confirmTimeout());
     Bowline.Builder builder =
@@ -201,7 +203,8 @@ public final class BowlineAutoConfiguration {
             .connectTimeout(settings.connectTimeout())
             .confirmTimeout(settings.confirmTimeout())
             .acceptBrokerChange(beans.getBean(ConnectionProperties.class).acceptBrokerChange());
-    Map<String, String> translated = new HashMap<>(beans.getBean(Translation.class).client());
+    Map<String, String> translated =
+        new HashMap<>(beans.getBean(Translation.class).transportSettings());
     translated.keySet().removeAll(access.allProperties().keySet());
     translated.forEach(builder::property);
     access.properties().forEach(builder::property);
@@ -215,7 +218,8 @@ public final class BowlineAutoConfiguration {
     AmqpDeclarations declarations = beans.getBean(AmqpDeclarations.class);
     boolean declares =
         access.system().equals("rabbitmq")
-            && (SpringProject.isPorted(beans.getEnvironment()) || !access.queues().isEmpty());
+            && (SpringProject.isPorted(beans.getEnvironment())
+                || !access.queueProperties().isEmpty());
     Runnable restoreLogging =
         access.system().equals("kafka")
                 && ClassUtils.isPresent(

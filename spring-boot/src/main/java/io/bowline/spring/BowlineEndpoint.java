@@ -28,15 +28,17 @@ public final class BowlineEndpoint {
   @ReadOperation
   public Map<String, Object> read() {
     Map<String, Object> all = new LinkedHashMap<>();
-    all.put("consumers", parts.consumers().stream().map(BowlineEndpoint::shown).toList());
+    all.put(
+        "consumers", parts.consumers().stream().map(BowlineEndpoint::describeConsumer).toList());
     parts
         .relaysByName()
         .forEach(
-            (name, relay) -> relay.relayHealth().ifPresent(health -> all.put(name, shown(health))));
+            (name, relay) ->
+                relay.relayHealth().ifPresent(health -> all.put(name, describeOutbox(health))));
     return all;
   }
 
-  private static Map<String, Object> shown(ReliableConsumer consumer) {
+  private static Map<String, Object> describeConsumer(ReliableConsumer consumer) {
     BacklogView backlog = consumer.backlog();
     Map<String, Object> shown = new LinkedHashMap<>();
     shown.put("topic", consumer.topic());
@@ -48,14 +50,16 @@ public final class BowlineEndpoint {
     shown.put("gaps", consumer.gaps().stream().map(Object::toString).toList());
     if (consumer instanceof StoringConsumer storing) {
       shown.put("parkedKeys", storing.parkedInMemory());
-      storing.lastCount().ifPresent(count -> shown.put("retryStore", shown(count)));
+      storing
+          .lastStoreSummary()
+          .ifPresent(count -> shown.put("retryStore", describeRetryStore(count)));
     } else {
       shown.put("parkedKeys", consumer.parkedKeys());
     }
     return shown;
   }
 
-  private static Map<String, Object> shown(StoredKeys.Summary count) {
+  private static Map<String, Object> describeRetryStore(StoredKeys.Summary count) {
     Map<String, Object> shown = new LinkedHashMap<>();
     shown.put("keys", count.keys());
     shown.put("parked", count.parked());
@@ -64,7 +68,7 @@ public final class BowlineEndpoint {
     return shown;
   }
 
-  private static Map<String, Object> shown(OutboxHealth health) {
+  private static Map<String, Object> describeOutbox(OutboxHealth health) {
     Map<String, Object> shown = new LinkedHashMap<>();
     shown.put("status", health.status());
     shown.put("reasons", health.reasons());

@@ -74,15 +74,15 @@ import org.springframework.util.ClassUtils;
     })
 @ConditionalOnClass(DataSourceUtils.class)
 @ConditionalOnSingleCandidate(DataSource.class)
-@ConditionalOnMissingBean(name = BowlineMongoAutoConfiguration.DATABASE)
+@ConditionalOnMissingBean(name = BowlineMongoAutoConfiguration.DATABASE_BEAN_NAME)
 @Import(DatabasesConfiguration.class)
 public final class BowlineJdbcAutoConfiguration {
   private static final Logger log = LoggerFactory.getLogger(BowlineJdbcAutoConfiguration.class);
 
-  private static final String ACTUATOR =
+  private static final String ACTUATOR_CLASS =
       "org.springframework.boot.actuate.endpoint.annotation.Endpoint";
 
-  private static final String SPRING_TEST = "org.springframework.test.context.TestContext";
+  private static final String SPRING_TEST_CLASS = "org.springframework.test.context.TestContext";
 
   /**
    * Creates the tables after Flyway and Liquibase have run, since Flyway refuses a schema that has
@@ -116,10 +116,10 @@ public final class BowlineJdbcAutoConfiguration {
     context.getBeanProvider(ApplicationAvailability.class).forEach(created -> {});
     boolean mayWait =
         settings.createTables() == BowlineProperties.CreateTables.NEVER
-            || ClassUtils.isPresent(ACTUATOR, context.getClassLoader())
-            || ClassUtils.isPresent(SPRING_TEST, context.getClassLoader());
+            || ClassUtils.isPresent(ACTUATOR_CLASS, context.getClassLoader())
+            || ClassUtils.isPresent(SPRING_TEST_CLASS, context.getClassLoader());
     return new RequiredTables(
-        new MissingTables(SpringConnections.target(database)), context, mayWait);
+        new MissingTables(SpringConnections.unwrapProxy(database)), context, mayWait);
   }
 
   @Bean
@@ -178,7 +178,7 @@ public final class BowlineJdbcAutoConfiguration {
         "The retry store",
         "its own thread chooses no target. Declare a bean JdbcRetryStore.in(target) for one of"
             + " them");
-    return JdbcRetryStore.in(SpringConnections.target(database));
+    return JdbcRetryStore.in(SpringConnections.unwrapProxy(database));
   }
 
   /**
@@ -194,7 +194,7 @@ public final class BowlineJdbcAutoConfiguration {
         database,
         "The sent log",
         "its own thread chooses no target. Declare a bean JdbcSentLog.in(target) for one of them");
-    return JdbcSentLog.in(SpringConnections.target(database));
+    return JdbcSentLog.in(SpringConnections.unwrapProxy(database));
   }
 
   /**
@@ -250,7 +250,7 @@ public final class BowlineJdbcAutoConfiguration {
         BowlineProperties settings,
         Environment environment,
         BeanFactory beans) {
-      String name = names.unshared(settings, () -> SpringConnections.address(database));
+      String name = names.claimOutboxName(settings, () -> SpringConnections.readJdbcUrl(database));
       return new JdbcOutboxFactory(
           database, name, settings.source(environment), settings.outbox(), beans);
     }
@@ -293,7 +293,7 @@ public final class BowlineJdbcAutoConfiguration {
         DataSource database, ObjectProvider<PlatformTransactionManager> managers) {
       return () -> {
         if (managers.stream()
-            .allMatch(one -> PlatformTransactions.joining(one, database).excludesDatabase())) {
+            .allMatch(one -> PlatformTransactions.ofOutbox(one, database).excludesDatabase())) {
           log.warn(
               "TransactionalOutbox cannot append, since the transactions of no transaction manager"
                   + " include the DataSource. Declare a JdbcTransactionManager for it; with JTA,"

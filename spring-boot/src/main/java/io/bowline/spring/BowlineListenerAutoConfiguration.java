@@ -77,7 +77,7 @@ import tools.jackson.databind.json.JsonMapper;
       "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration"
     })
 public final class BowlineListenerAutoConfiguration {
-  private static final String SENDER = "bowlineSender";
+  private static final String SENDER_BEAN_NAME = "bowlineSender";
 
   @Bean
   static ListenerScan bowlineListenerScan(ConfigurableListableBeanFactory beans) {
@@ -96,7 +96,7 @@ public final class BowlineListenerAutoConfiguration {
       Environment environment) {
     ListenerProperties.requireKnown(environment);
     ListenerProperties properties =
-        translation.completed("bowline", ListenerProperties.class, bound);
+        translation.bindWithDefaults("bowline", ListenerProperties.class, bound);
     ListenerRetryStore.requireValid(properties);
     ListenerValues values =
         new ListenerValues(
@@ -182,7 +182,7 @@ public final class BowlineListenerAutoConfiguration {
 
   @Bean
   KeyFormat bowlineKeys(Translation translation, KeyProperties own) {
-    return translation.keys(own);
+    return translation.createKeyFormat(own);
   }
 
   @Bean
@@ -209,7 +209,7 @@ public final class BowlineListenerAutoConfiguration {
           TransactionalOutbox outbox =
               beans.getBeanProvider(TransactionalOutbox.class).getIfUnique();
           if (outbox == null) {
-            throw PublishedEvents.refuse(
+            throw PublishedEvents.notPublishedError(
                 event,
                 "this service has no single TransactionalOutbox. Set bowline.outbox.name, or mark"
                     + " one such bean as primary");
@@ -232,16 +232,16 @@ public final class BowlineListenerAutoConfiguration {
         beans.getBeanNamesForType(DatabaseOutbox.Factory.class, true, false).length > 0
             || beans.getBeanNamesForType(OutboxStore.class, true, false).length > 0;
     ProducerProperties producer =
-        translation.completed("bowline.producer", ProducerProperties.class, bound);
+        translation.bindWithDefaults("bowline.producer", ProducerProperties.class, bound);
     return new SharedProducer(
         brokers,
         builder -> producer.applyToSender(builder, beans.getBeanProvider(SentLog.class)),
         beans.getBeanProvider(MessageInterceptor.class),
         () -> settings.source(environment) + (outbox ? ".direct" : ""),
-        () -> beans.getDependentBeans(SENDER).length > 0);
+        () -> beans.getDependentBeans(SENDER_BEAN_NAME).length > 0);
   }
 
-  @Bean(SENDER)
+  @Bean(SENDER_BEAN_NAME)
   @ConditionalOnMissingBean
   BowlineSender bowlineSender(SharedProducer producer, ValueMessages values) {
     return new BowlineSender(producer, values);
@@ -253,7 +253,7 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnProperty("bowline.outbox.name")
   @ConditionalOnMissingBean({OutboxStore.class, TransactionalOutbox.class})
   TransactionalOutbox bowlineMissingOutbox() {
-    throw new IllegalStateException(BowlineAutoConfiguration.NO_OUTBOX);
+    throw new IllegalStateException(BowlineAutoConfiguration.NO_OUTBOX_MESSAGE);
   }
 
   /**
@@ -303,7 +303,7 @@ public final class BowlineListenerAutoConfiguration {
     @ConditionalOnMissingBean(ignored = PortedCodecs.class)
     ValueCodecs bowlineValues(ObjectProvider<JsonMapper> mappers, ResourceLoader classes) {
       return new Jackson3Codecs(
-          () -> ApplicationMappers.chosen(mappers, any -> true).orElseThrow(),
+          () -> ApplicationMappers.chooseMapper(mappers, any -> true).orElseThrow(),
           classes.getClassLoader());
     }
   }
@@ -320,7 +320,7 @@ public final class BowlineListenerAutoConfiguration {
     @ConditionalOnMissingBean(ignored = PortedCodecs.class)
     ValueCodecs bowlineValues(ListableBeanFactory beans, Environment environment) {
       Supplier<ObjectMapper> mapper =
-          SingletonSupplier.of(() -> Jackson2Codec.mapper(beans, environment));
+          SingletonSupplier.of(() -> Jackson2Codec.findOrCreateMapper(beans, environment));
       return type -> new Jackson2Codec(mapper.get(), type, environment);
     }
   }

@@ -48,9 +48,9 @@ import org.springframework.data.mongodb.MongoTransactionManager;
 })
 final class BowlineMongoAutoConfiguration {
   /** The name of the bean that shows that MongoDB is the service's database. */
-  static final String DATABASE = "bowlineMongoDatabase";
+  static final String DATABASE_BEAN_NAME = "bowlineMongoDatabase";
 
-  @Bean(DATABASE)
+  @Bean(DATABASE_BEAN_NAME)
   SpringMongo bowlineMongoDatabase(
       MongoTransactionManager transactions,
       BowlineProperties settings,
@@ -64,7 +64,7 @@ final class BowlineMongoAutoConfiguration {
               + " only one of them. Set bowline.database.kind to jdbc or mongodb: choose the one"
               + " whose changes the messages announce");
     }
-    MongoSettings.check(environment, settings.outbox().scheduling());
+    MongoSettings.requireNoSqlOnlyProperties(environment, settings.outbox().scheduling());
     SpringMongo database = new SpringMongo(transactions);
     if (settings.createTables() == BowlineProperties.CreateTables.ALWAYS) {
       MongoSchema.create(database.client(), database.name());
@@ -106,7 +106,9 @@ final class BowlineMongoAutoConfiguration {
         ObjectProvider<MessageInterceptor> interceptors) {
       MongoOutbox outbox =
           MongoOutbox.in(
-                  database.client(), database.name(), names.unshared(settings, database::name))
+                  database.client(),
+                  database.name(),
+                  names.claimOutboxName(settings, database::name))
               .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
       for (MessageInterceptor interceptor : interceptors.orderedStream().toList()) {
         outbox = outbox.intercept(interceptor);

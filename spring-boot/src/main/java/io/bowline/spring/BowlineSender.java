@@ -77,7 +77,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException if the key cannot be written
    */
   public Message message(String topic, @Nullable Object key) {
-    return values.to(topic, key);
+    return values.newKeyedMessage(topic, key);
   }
 
   /**
@@ -88,7 +88,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException if the value cannot be written, or is itself a message
    */
   public CompletableFuture<Receipt> send(Message message, Object value) {
-    return send(values.with(message, value));
+    return send(values.withSerializedBody(message, value));
   }
 
   /**

@@ -31,7 +31,7 @@ import org.springframework.context.annotation.Import;
  */
 @Import({TesterObservations.class, TesterWaits.class})
 public final class BowlineTester {
-  private static final Duration IDLE_WITHIN = Duration.ofMinutes(1);
+  private static final Duration DEFAULT_IDLE_TIMEOUT = Duration.ofMinutes(1);
 
   private final TesterRecording recording;
   private final TesterWaits waits;
@@ -45,7 +45,7 @@ public final class BowlineTester {
 
   /** As {@link #awaitIdle(Duration)}, for at most 1 min. */
   public void awaitIdle() {
-    awaitIdle(IDLE_WITHIN);
+    awaitIdle(DEFAULT_IDLE_TIMEOUT);
   }
 
   /**
@@ -58,7 +58,7 @@ public final class BowlineTester {
    *     open, or sends are not observed
    */
   public void awaitIdle(Duration longest) {
-    waits.untilIdle(longest);
+    waits.awaitIdle(longest);
   }
 
   /**
@@ -70,7 +70,7 @@ public final class BowlineTester {
    */
   public List<Received> sent(String topic) {
     awaitIdle();
-    return recording.sent(topic);
+    return recording.messagesSentTo(topic);
   }
 
   /**
@@ -80,7 +80,9 @@ public final class BowlineTester {
    * @throws io.bowline.message.Undecodable if one of the others is no value of this class
    */
   public <T> List<T> sent(String topic, Class<T> type) {
-    return sent(topic).stream().flatMap(message -> values.read(message, type).stream()).toList();
+    return sent(topic).stream()
+        .flatMap(message -> values.readValue(message, type).stream())
+        .toList();
   }
 
   /** {@linkplain #awaitIdle() Waits}, and forgets what was sent: tests share their context. */

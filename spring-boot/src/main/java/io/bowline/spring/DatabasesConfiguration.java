@@ -41,7 +41,7 @@ final class DatabasesConfiguration {
               + " is a bean of type BowlineDatabases. Remove one of the two");
     }
     ServedDatabases databases =
-        new ServedDatabases(declared.poolsByName, tables, outboxes, brokers.shutdown());
+        new ServedDatabases(declared.poolsByName, tables, outboxes, brokers.shutdownTime());
     stores.ifPresent(factory -> databases.requireTables(factory.requiredTables()));
     return databases;
   }

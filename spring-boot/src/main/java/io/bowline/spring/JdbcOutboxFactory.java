@@ -30,16 +30,16 @@ record JdbcOutboxFactory(
   /** The tables without which the outbox cannot work. */
   List<String> requiredTables() {
     return settings.scheduling()
-        ? List.of(RequiredTables.OUTBOX, "bowline_outbox_scheduled")
-        : List.of(RequiredTables.OUTBOX);
+        ? List.of(RequiredTables.OUTBOX_TABLE, "bowline_outbox_scheduled")
+        : List.of(RequiredTables.OUTBOX_TABLE);
   }
 
   JdbcOutbox createOutbox(
       DataSource pool, String numberedBy, PlatformTransactionManager transactions) {
     JdbcOutbox outbox =
-        JdbcOutbox.in(JtaSources.outside(transactions, pool), name)
+        JdbcOutbox.in(JtaSources.outsideTransactions(transactions, pool), name)
             .lockTimeout(settings.lockTimeout())
-            .transactions(PlatformTransactions.joining(transactions, database))
+            .transactions(PlatformTransactions.ofOutbox(transactions, database))
             .observations(
                 beans
                     .getBeanProvider(ObservationRegistry.class)

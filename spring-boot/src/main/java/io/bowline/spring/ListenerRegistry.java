@@ -31,7 +31,7 @@ public class ListenerRegistry implements SmartLifecycle {
   private final Listener.Factory factory;
   private final ListenerConsumers consumers;
   private final EventClasses events;
-  private final List<ListenerRun> runs = new CopyOnWriteArrayList<>();
+  private final List<ListenerRun> listenerRuns = new CopyOnWriteArrayList<>();
   private volatile boolean scanned;
   private volatile boolean started;
 
@@ -48,7 +48,8 @@ public class ListenerRegistry implements SmartLifecycle {
 
   /** The ids of all listeners, sorted; empty before the application has started. */
   public Set<String> ids() {
-    return Collections.unmodifiableSet(new TreeSet<>(runs.stream().map(ListenerRun::id).toList()));
+    return Collections.unmodifiableSet(
+        new TreeSet<>(listenerRuns.stream().map(ListenerRun::id).toList()));
   }
 
   /**
@@ -56,7 +57,7 @@ public class ListenerRegistry implements SmartLifecycle {
    * while it is stopped or waits for the broker. Do not close them: use {@link #stop(String)}.
    */
   public List<ReliableConsumer> consumers(String id) {
-    return with(id).stream().flatMap(run -> run.consumers().stream()).toList();
+    return requireRunsWithId(id).stream().flatMap(run -> run.consumers().stream()).toList();
   }
 
   /**
@@ -66,12 +67,12 @@ public class ListenerRegistry implements SmartLifecycle {
    * @param reason shown in its health
    */
   public void pause(String id, String reason) {
-    with(id).forEach(run -> run.pause(reason));
+    requireRunsWithId(id).forEach(run -> run.pause(reason));
   }
 
   /** Ends a pause; does nothing if there is none. */
   public void resume(String id) {
-    with(id).forEach(ListenerRun::resume);
+    requireRunsWithId(id).forEach(ListenerRun::resume);
   }
 
   /**
@@ -79,7 +80,7 @@ public class ListenerRegistry implements SmartLifecycle {
    * the topics of its pattern again, in the background.
    */
   public void start(String id) {
-    with(id).forEach(ListenerRun::start);
+    requireRunsWithId(id).forEach(ListenerRun::start);
   }
 
   /**
@@ -87,11 +88,11 @@ public class ListenerRegistry implements SmartLifecycle {
    * does, 15 s by default, so a listener should {@link #pause} itself instead.
    */
   public void stop(String id) {
-    AtOnce.close(with(id), ListenerRun::stop);
+    AtOnce.close(requireRunsWithId(id), ListenerRun::stop);
   }
 
-  private List<ListenerRun> with(String id) {
-    List<ListenerRun> found = runs.stream().filter(run -> run.id().equals(id)).toList();
+  private List<ListenerRun> requireRunsWithId(String id) {
+    List<ListenerRun> found = listenerRuns.stream().filter(run -> run.id().equals(id)).toList();
     if (found.isEmpty()) {
       throw new IllegalArgumentException(
           "No listener has the id %s. %s"
@@ -111,7 +112,7 @@ public class ListenerRegistry implements SmartLifecycle {
     started = true;
     try {
       consumers.brokers().createTopics();
-      startByThemselves(runs);
+      startAutoStartupListeners(listenerRuns);
     } catch (RuntimeException | Error failure) {
       stop();
       throw failure;
@@ -121,58 +122,58 @@ public class ListenerRegistry implements SmartLifecycle {
   /** Finds and checks the listeners, once. */
   void findListeners() {
     if (!scanned) {
-      add(scan.all(this::addLate));
+      registerListeners(scan.findAllMethods(this::registerLateListeners));
       scanned = true;
       factory.properties().requireUsed(ids());
-      consumers.brokers().topics().completeWith(events.topics());
+      consumers.brokers().topics().addEventTopicsAndValidate(events.topics());
     }
   }
 
-  private List<ListenerRun> add(List<ListenerMethod> methods) {
-    List<Listener> listeners = factory.of(methods);
-    consumers.admit(listeners);
+  private List<ListenerRun> registerListeners(List<ListenerMethod> methods) {
+    List<Listener> listeners = factory.createListeners(methods);
+    consumers.validateAndRegister(listeners);
     List<ListenerRun> fresh =
         listeners.stream().map(one -> new ListenerRun(one, () -> consumers.start(one))).toList();
-    runs.addAll(fresh);
+    listenerRuns.addAll(fresh);
     return fresh;
   }
 
   /** Adds the methods of a bean that was created after the start. */
-  private synchronized void addLate(List<ListenerMethod> methods) {
+  private synchronized void registerLateListeners(List<ListenerMethod> methods) {
     List<ListenerMethod> all = new ArrayList<>(methods);
-    runs.forEach(run -> all.addAll(run.listener.methods()));
-    for (Listener listener : factory.of(all)) {
+    listenerRuns.forEach(run -> all.addAll(run.listener.methods()));
+    for (Listener listener : factory.createListeners(all)) {
       List<ListenerMethod> sharing = listener.methods();
       if (!methods.containsAll(sharing) && !Collections.disjoint(methods, sharing)) {
         throw sharing
             .get(0)
-            .refused(
+            .declarationError(
                 "its bean was created after the consumer of its topic and group had started with"
                     + " other methods. Let its @Bean method return its class, or remove @Lazy");
       }
     }
-    List<ListenerRun> fresh = add(methods);
+    List<ListenerRun> fresh = registerListeners(methods);
     if (started) {
-      startByThemselves(fresh);
+      startAutoStartupListeners(fresh);
     }
   }
 
-  private static void startByThemselves(List<ListenerRun> some) {
-    some.stream()
-        .filter(run -> run.listener.settings().startsByItself())
+  private static void startAutoStartupListeners(List<ListenerRun> candidates) {
+    candidates.stream()
+        .filter(run -> run.listener.settings().isAutoStartup())
         .forEach(ListenerRun::start);
   }
 
   /** The consumers that run or wait for the broker. */
-  List<LateStart<RunningListener>> running() {
-    return runs.stream().flatMap(run -> run.running().stream()).toList();
+  List<LateStart<RunningListener>> runningListeners() {
+    return listenerRuns.stream().flatMap(run -> run.currentStart().stream()).toList();
   }
 
   /** Stops all listeners. Spring calls this. */
   @Override
   public void stop() {
     started = false;
-    consumers.stop(runs);
+    consumers.stop(listenerRuns);
   }
 
   @Override

@@ -39,7 +39,7 @@ final class RelayConfiguration {
       ObjectProvider<MeterRegistry> meters) {
     relay.requireOrder(
         translation
-            .completed("bowline.producer", ProducerProperties.class, producer)
+            .bindWithDefaults("bowline.producer", ProducerProperties.class, producer)
             .orderPerLane());
     return new RelayFactory(brokers, relay, producer, logs, meters, new ConcurrentHashMap<>());
   }
@@ -58,6 +58,6 @@ final class RelayConfiguration {
         settings.source(environment),
         () ->
             tables.ifAvailable(
-                required -> required.holdWhileMissing(List.of(RequiredTables.OUTBOX))));
+                required -> required.throwIfStillMissing(List.of(RequiredTables.OUTBOX_TABLE))));
   }
 }

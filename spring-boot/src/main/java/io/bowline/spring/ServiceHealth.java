@@ -19,7 +19,7 @@ import java.util.Optional;
  */
 final class ServiceHealth {
   private final Map<String, Object> details = new LinkedHashMap<>();
-  private Level worst = Level.UP;
+  private Level worstLevel = Level.UP;
 
   /** The levels of health, from best to worst. */
   enum Level {
@@ -39,14 +39,15 @@ final class ServiceHealth {
 
   static Report of(ServiceParts parts) {
     ServiceHealth health = new ServiceHealth();
-    parts.waiting().forEach(health::waits);
-    parts.consumers().forEach(health::add);
-    parts.started().stream()
+    parts.pendingStarts().forEach(health::addNotStarted);
+    parts.consumers().forEach(health::addConsumer);
+    parts.startedListeners().stream()
         .filter(one -> !one.failures().isEmpty())
-        .forEach(one -> health.add(one.toString(), Level.DEGRADED, "DEGRADED", one.failures()));
+        .forEach(
+            one -> health.addDetail(one.toString(), Level.DEGRADED, "DEGRADED", one.failures()));
     parts
         .relaysByName()
-        .forEach((name, relay) -> health.addRelay(name, relay, parts.connection().isKnown()));
+        .forEach((name, relay) -> health.addRelay(name, relay, parts.connection().hasAddress()));
     parts.databases().forEach(one -> health.addProblems(one.toString(), one.problems()));
     parts
         .severalDatabases()
@@ -56,20 +57,20 @@ final class ServiceHealth {
     if (!stranded.isEmpty()) {
       health.addProblems("outbox tables", stranded);
     }
-    return new Report(health.worst, health.details);
+    return new Report(health.worstLevel, health.details);
   }
 
-  private void add(String what, Level level, String status, List<String> reasons) {
+  private void addDetail(String what, Level level, String status, List<String> reasons) {
     details.put(what, reasons.isEmpty() ? status : status + ": " + String.join("; ", reasons));
-    worst = level.compareTo(worst) > 0 ? level : worst;
+    worstLevel = level.compareTo(worstLevel) > 0 ? level : worstLevel;
   }
 
-  private void waits(LateStart<?> late) {
+  private void addNotStarted(LateStart<?> late) {
     String why = late.failure().map(Throwable::getMessage).orElse("it has not been tried yet");
-    add(late.toString(), Level.DEGRADED, "NOT STARTED", List.of(why));
+    addDetail(late.toString(), Level.DEGRADED, "NOT STARTED", List.of(why));
   }
 
-  private void add(ReliableConsumer consumer) {
+  private void addConsumer(ReliableConsumer consumer) {
     Health health = consumer.health();
     Level level =
         switch (health.status()) {
@@ -78,12 +79,12 @@ final class ServiceHealth {
           case STUCK -> Level.DOWN;
         };
     String what = "consumer " + consumer.group() + " of " + consumer.topic();
-    add(what, level, health.status().name(), health.reasons());
+    addDetail(what, level, health.status().name(), health.reasons());
   }
 
   private void addProblems(String name, List<String> problems) {
     Level level = problems.isEmpty() ? Level.UP : Level.DEGRADED;
-    add(name, level, level.name(), problems);
+    addDetail(name, level, level.name(), problems);
   }
 
   private void addRelay(String name, RelayLifecycle relay, boolean hasBroker) {
@@ -91,12 +92,12 @@ final class ServiceHealth {
     if (running.isPresent()) {
       OutboxHealth.Status status = running.get().status();
       Level level = status == OutboxHealth.Status.DEGRADED ? Level.DEGRADED : Level.UP;
-      add(name, level, status.name(), running.get().reasons());
+      addDetail(name, level, status.name(), running.get().reasons());
     } else if (relay.backlogCheck().isPresent()) {
       List<String> problems = relay.backlogCheck().get().problems();
-      add(name, problems.isEmpty() ? Level.UP : Level.DEGRADED, "RELAY OFF", problems);
+      addDetail(name, problems.isEmpty() ? Level.UP : Level.DEGRADED, "RELAY OFF", problems);
     } else if (!hasBroker) {
-      add(name, Level.DEGRADED, "NOT STARTED", List.of(RelayLifecycle.NO_BROKER));
+      addDetail(name, Level.DEGRADED, "NOT STARTED", List.of(RelayLifecycle.NO_BROKER_MESSAGE));
     }
   }
 }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The consumers and the relay of this service, as they are now. Thread-safe.
  *
  * @param outbox null unless there is an outbox in a single database
- * @param others consumers that the application built itself
+ * @param applicationConsumers consumers that the application built itself
  */
 record ServiceParts(
     BrokerConnection connection,
@@ -29,18 +29,18 @@ record ServiceParts(
     @Nullable RelayLifecycle outbox,
     Optional<ServedDatabases> severalDatabases,
     UnservedTablesCheck unservedTables,
-    List<ReliableConsumer> others) {
+    List<ReliableConsumer> applicationConsumers) {
   /**
    * The consumers of the listeners that have started, and those that the application built itself.
    */
   List<ReliableConsumer> consumers() {
     Stream<ReliableConsumer> ofMethods =
-        started().stream().flatMap(one -> one.consumers().stream());
-    return Stream.concat(ofMethods, others.stream()).toList();
+        startedListeners().stream().flatMap(one -> one.consumers().stream());
+    return Stream.concat(ofMethods, applicationConsumers.stream()).toList();
   }
 
-  List<RunningListener> started() {
-    return listeners.running().stream().flatMap(one -> one.started().stream()).toList();
+  List<RunningListener> startedListeners() {
+    return listeners.runningListeners().stream().flatMap(one -> one.started().stream()).toList();
   }
 
   /** The databases of {@link BowlineDatabases}; empty for a service with only one. */
@@ -61,9 +61,9 @@ record ServiceParts(
   }
 
   /** The listeners, the connection and the relay, as far as they have not started yet. */
-  List<LateStart<?>> waiting() {
-    List<LateStart<?>> all = new ArrayList<>(listeners.running());
-    connection.waiting().ifPresent(all::add);
+  List<LateStart<?>> pendingStarts() {
+    List<LateStart<?>> all = new ArrayList<>(listeners.runningListeners());
+    connection.pendingStart().ifPresent(all::add);
     relaysByName().values().forEach(one -> one.relay().ifPresent(all::add));
     all.removeIf(one -> one.started().isPresent());
     return all;

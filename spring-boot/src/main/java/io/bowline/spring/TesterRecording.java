@@ -23,18 +23,18 @@ import java.util.TreeMap;
 /** What an application under test sends and handles, taken from its observations. Thread-safe. */
 final class TesterRecording implements ObservationHandler<Observation.Context> {
   /** The most messages that are kept, of those sent and of those handled. */
-  static final int MOST_MESSAGES = 100_000;
+  static final int MAX_MESSAGES = 100_000;
 
-  private final List<Received> confirmed = new ArrayList<>();
+  private final List<Received> confirmedMessages = new ArrayList<>();
 
   /** The number of sends in flight, by topic. */
-  private final Map<String, Integer> sending = new TreeMap<>();
+  private final Map<String, Integer> inFlightByTopic = new TreeMap<>();
 
   /** Whether each message that a group has begun is finished: handled or dead-lettered. */
-  private final Map<Handling, Boolean> begun = new HashMap<>();
+  private final Map<Handling, Boolean> finishedByHandling = new HashMap<>();
 
   /** The last exception of a handler, by topic and group. */
-  private final Map<List<String>, String> failures = new HashMap<>();
+  private final Map<List<String>, String> lastFailures = new HashMap<>();
 
   private long endedSends;
   private boolean overflowed;
@@ -65,9 +65,9 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
   @Override
   public synchronized void onStart(Observation.Context context) {
     if (context instanceof SendContext send) {
-      sending.merge(send.message().topic(), 1, Integer::sum);
-    } else if (context instanceof HandleContext call && hasRoom(begun.size())) {
-      begun.put(Handling.of(call), false);
+      inFlightByTopic.merge(send.message().topic(), 1, Integer::sum);
+    } else if (context instanceof HandleContext call && hasRoom(finishedByHandling.size())) {
+      finishedByHandling.put(Handling.of(call), false);
     }
   }
 
@@ -75,39 +75,40 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
   public synchronized void onStop(Observation.Context context) {
     if (context instanceof SendContext send) {
       endedSends++;
-      sending.computeIfPresent(send.message().topic(), (topic, n) -> n == 1 ? null : n - 1);
-      send.receipt().ifPresent(receipt -> record(send.message(), receipt));
+      inFlightByTopic.computeIfPresent(send.message().topic(), (topic, n) -> n == 1 ? null : n - 1);
+      send.receipt().ifPresent(receipt -> recordConfirmed(send.message(), receipt));
     } else if (context instanceof HandleContext call) {
       Handling handling = Handling.of(call);
       Throwable failure = call.getError();
-      begun.replace(handling, failure == null);
+      finishedByHandling.replace(handling, failure == null);
       if (failure != null) {
-        failures.put(List.of(handling.topic, handling.group), failure.toString());
+        lastFailures.put(List.of(handling.topic, handling.group), failure.toString());
       }
     }
   }
 
-  private void record(Message message, Receipt receipt) {
-    if (hasRoom(confirmed.size())) {
+  private void recordConfirmed(Message message, Receipt receipt) {
+    if (hasRoom(confirmedMessages.size())) {
       Origin at =
           new Origin(message.topic(), receipt.lane(), receipt.position(), receipt.messageId());
       String key = message.key().orElse(null);
-      confirmed.add(Received.of(new Sent(at, message), key, message.headers(), message.body()));
+      confirmedMessages.add(
+          Received.of(new Sent(at, message), key, message.headers(), message.body()));
     }
   }
 
   private boolean hasRoom(int size) {
-    overflowed |= size >= MOST_MESSAGES;
+    overflowed |= size >= MAX_MESSAGES;
     return !overflowed;
   }
 
-  synchronized List<Received> sent(String topic) {
+  synchronized List<Received> messagesSentTo(String topic) {
     if (overflowed) {
       throw new IllegalStateException(
           "More than %d messages were sent or handled, and the later ones were not recorded: call clear() in between"
-              .formatted(MOST_MESSAGES));
+              .formatted(MAX_MESSAGES));
     }
-    return confirmed.stream().filter(message -> message.topic().equals(topic)).toList();
+    return confirmedMessages.stream().filter(message -> message.topic().equals(topic)).toList();
   }
 
   /** How many sends have ended so far, with any outcome. */
@@ -116,36 +117,36 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
   }
 
   /** The number of sends in flight, by topic. */
-  synchronized Map<String, Integer> sending() {
-    return new TreeMap<>(sending);
+  synchronized Map<String, Integer> inFlightByTopic() {
+    return new TreeMap<>(inFlightByTopic);
   }
 
   /**
    * Counts the messages that this application sent or began to handle, and that its consumer of the
    * group has not finished.
    */
-  synchronized long unfinished(String topic, String group, FilteringConsumer filter) {
+  synchronized long countUnfinished(String topic, String group, FilteringConsumer filter) {
     if (overflowed) {
       return 0;
     }
-    Set<Handling> known = new HashSet<>(begun.keySet());
-    sent(topic).stream()
-        .filter(message -> filter.wants(message.tag().orElse(null)))
+    Set<Handling> known = new HashSet<>(finishedByHandling.keySet());
+    messagesSentTo(topic).stream()
+        .filter(message -> filter.acceptsTag(message.tag().orElse(null)))
         .forEach(message -> known.add(new Handling(topic, group, message.id())));
     return known.stream()
         .filter(one -> one.topic.equals(topic) && one.group.equals(group))
-        .filter(one -> !begun.getOrDefault(one, false))
+        .filter(one -> !finishedByHandling.getOrDefault(one, false))
         .count();
   }
 
   synchronized Optional<String> lastFailure(String topic, String group) {
-    return Optional.ofNullable(failures.get(List.of(topic, group)));
+    return Optional.ofNullable(lastFailures.get(List.of(topic, group)));
   }
 
   synchronized void clear() {
-    confirmed.clear();
-    begun.clear();
-    failures.clear();
+    confirmedMessages.clear();
+    finishedByHandling.clear();
+    lastFailures.clear();
     overflowed = false;
   }
 }

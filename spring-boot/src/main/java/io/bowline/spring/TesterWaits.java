@@ -32,7 +32,7 @@ import org.springframework.util.ClassUtils;
 /** Waits until an application under test is idle. Thread-safe. */
 final class TesterWaits {
   /** The tester polls, since neither broker nor database announces that it is empty. */
-  private static final Duration ASKED_EVERY = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
   private static final boolean HAS_TRANSACTIONS =
       ClassUtils.isPresent(
@@ -42,24 +42,26 @@ final class TesterWaits {
   private final ConfigurableListableBeanFactory beans;
   private final TesterRecording recording;
 
-  private volatile boolean observed;
+  private volatile boolean observationVerified;
 
   TesterWaits(ConfigurableListableBeanFactory beans, TesterObservations observations) {
     this.beans = beans;
     this.recording = observations.recording();
   }
 
-  void untilIdle(Duration longest) {
+  void awaitIdle(Duration timeout) {
     requireCommitted();
     long start = System.nanoTime();
-    for (List<String> waiting = waiting(); !waiting.isEmpty(); waiting = waiting()) {
+    for (List<String> waiting = describePendingWork();
+        !waiting.isEmpty();
+        waiting = describePendingWork()) {
       Duration waited = Duration.ofNanos(System.nanoTime() - start);
-      if (waited.compareTo(longest) >= 0 || Thread.currentThread().isInterrupted()) {
+      if (waited.compareTo(timeout) >= 0 || Thread.currentThread().isInterrupted()) {
         throw new AssertionError(
             "The application is not idle after %d ms:%n- %s"
                 .formatted(waited.toMillis(), String.join("\n- ", waiting)));
       }
-      LockSupport.parkNanos(ASKED_EVERY.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
   }
 
@@ -80,27 +82,29 @@ final class TesterWaits {
    * deleted. Only a send leads back to the listeners, so the answer holds if none has ended
    * meanwhile.
    */
-  private List<String> waiting() {
+  private List<String> describePendingWork() {
     List<String> waiting = new ArrayList<>();
     ServiceParts parts = beans.getBean(ServiceParts.class);
-    for (LateStart<?> late : parts.waiting()) {
+    for (LateStart<?> late : parts.pendingStarts()) {
       waiting.add(
           "The " + late + " has not started" + late.failure().map(e -> ": " + e).orElse(""));
     }
     try {
       requireObserved();
       long ended = recording.endedSends();
-      for (RunningListener listener : parts.started()) {
-        listener.consumers().forEach(consumer -> addBacklog(listener.broker(), consumer, waiting));
+      for (RunningListener listener : parts.startedListeners()) {
+        listener
+            .consumers()
+            .forEach(consumer -> addBacklog(listener.brokerBeanName(), consumer, waiting));
       }
-      parts.others().forEach(consumer -> addBacklog("", consumer, waiting));
-      parts.consumers().forEach(consumer -> addStored(consumer, waiting));
+      parts.applicationConsumers().forEach(consumer -> addBacklog("", consumer, waiting));
+      parts.consumers().forEach(consumer -> addRetryStoreKeys(consumer, waiting));
       beans.getBeanProvider(OutboxStore.class).forEach(outbox -> addOutbox(outbox, waiting));
       parts
           .databases()
           .forEach(one -> one.outbox().ifPresent(outbox -> addOutbox(outbox.store(), waiting)));
       recording
-          .sending()
+          .inFlightByTopic()
           .forEach((topic, n) -> waiting.add("Topic " + topic + ": " + n + " sends in flight"));
       if (waiting.isEmpty() && recording.endedSends() != ended) {
         waiting.add("Messages are still being sent");
@@ -113,7 +117,7 @@ final class TesterWaits {
 
   /** A closed producer sends nothing, but its rejection is observed like any outcome. */
   private void requireObserved() {
-    if (observed) {
+    if (observationVerified) {
       return;
     }
     for (String name : beans.getBeanNamesForType(Bowline.class)) {
@@ -127,7 +131,7 @@ final class TesterWaits {
                 .formatted(name));
       }
     }
-    observed = true;
+    observationVerified = true;
   }
 
   private void addBacklog(String broker, ReliableConsumer consumer, List<String> waiting) {
@@ -137,7 +141,7 @@ final class TesterWaits {
     // RabbitMQ leaves out what members hold, and RocketMQ counts a message some time after its
     // confirmation. Elsewhere the broker knows best, also of other members.
     boolean complete = backlog.quality() != Backlog.Quality.AT_LEAST && !backlog.lanes().isEmpty();
-    long left = Math.max(backlog.messages(), complete ? 0 : unfinished(consumer));
+    long left = Math.max(backlog.messages(), complete ? 0 : countUnfinished(consumer));
     if (left > 0) {
       List<String> facts = new ArrayList<>(List.of(left + " messages are not acknowledged"));
       facts.addAll(consumer.health().reasons());
@@ -147,15 +151,15 @@ final class TesterWaits {
   }
 
   /** Counts a consumer's unfinished messages by the recording, without those in the retry store. */
-  private long unfinished(ReliableConsumer consumer) {
+  private long countUnfinished(ReliableConsumer consumer) {
     FilteringConsumer filter = consumer instanceof FilteringConsumer own ? own : tag -> true;
-    return recording.unfinished(consumer.topic(), consumer.group(), filter)
-        - stored(consumer).map(keys -> keys.summary().messages()).orElse(0L);
+    return recording.countUnfinished(consumer.topic(), consumer.group(), filter)
+        - storedKeysOf(consumer).map(keys -> keys.summary().messages()).orElse(0L);
   }
 
   /** Parked keys do not count as pending work, just as dead letters do not. */
-  private static void addStored(ReliableConsumer consumer, List<String> waiting) {
-    for (StoredKey key : stored(consumer).map(keys -> keys.waiting(3)).orElse(List.of())) {
+  private static void addRetryStoreKeys(ReliableConsumer consumer, List<String> waiting) {
+    for (StoredKey key : storedKeysOf(consumer).map(keys -> keys.waiting(3)).orElse(List.of())) {
       waiting.add(
           "Group %s of topic %s: %d messages of key %s wait in the retry store%s"
               .formatted(
@@ -167,7 +171,7 @@ final class TesterWaits {
     }
   }
 
-  private static Optional<StoredKeys> stored(ReliableConsumer consumer) {
+  private static Optional<StoredKeys> storedKeysOf(ReliableConsumer consumer) {
     return consumer instanceof StoringConsumer storing ? storing.storedKeys() : Optional.empty();
   }
 

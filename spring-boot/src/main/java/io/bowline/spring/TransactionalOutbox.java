@@ -71,7 +71,7 @@ public class TransactionalOutbox {
    * @param codecs write the values; usually the bean of this type
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueCodecs codecs) {
-    this(new JdbcOutboxWriter(outbox, database), writingWith(codecs));
+    this(new JdbcOutboxWriter(outbox, database), valueMessagesFor(codecs));
     givenOutbox = outbox;
   }
 
@@ -82,7 +82,7 @@ public class TransactionalOutbox {
 
   /** Gives a bean that the application has created the placeholders and topics of the starter. */
   void useEvents(EventClasses events) {
-    values = values.forEvents(events);
+    values = values.withEventClasses(events);
   }
 
   Optional<JdbcOutbox> givenOutbox() {
@@ -91,7 +91,7 @@ public class TransactionalOutbox {
 
   /** Returns a converter that takes only String and byte[] values. */
   static ValueMessages withoutMapper() {
-    return writingWith(
+    return valueMessagesFor(
         type -> {
           throw new IllegalStateException(
               "A value of %s is neither String nor byte[], and this outbox has no mapper: pass the bean ValueCodecs to its constructor"
@@ -99,7 +99,7 @@ public class TransactionalOutbox {
         });
   }
 
-  private static ValueMessages writingWith(ValueCodecs codecs) {
+  private static ValueMessages valueMessagesFor(ValueCodecs codecs) {
     return new ValueMessages(
         new StaticListableBeanFactory(Map.of("codecs", codecs)).getBeanProvider(ValueCodecs.class));
   }
@@ -142,7 +142,7 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException as that method does
    */
   public Message message(Object event) {
-    return orFailCommit(() -> values.of(event));
+    return buildOrFailCommit(() -> values.toEventMessage(event));
   }
 
   /**
@@ -154,14 +154,14 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException if the value cannot be written
    */
   public String append(Message message, Object value) {
-    return append(written(message, value));
+    return append(withSerializedBody(message, value));
   }
 
-  private Message written(Message message, Object value) {
-    return orFailCommit(() -> values.with(message, value));
+  private Message withSerializedBody(Message message, Object value) {
+    return buildOrFailCommit(() -> values.withSerializedBody(message, value));
   }
 
-  private Message orFailCommit(Supplier<Message> writing) {
+  private Message buildOrFailCommit(Supplier<Message> writing) {
     try {
       return writing.get();
     } catch (RuntimeException unwritable) {
@@ -200,12 +200,12 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException if the key cannot be written
    */
   public Message message(String topic, @Nullable Object key) {
-    return orFailCommit(() -> values.to(topic, key));
+    return buildOrFailCommit(() -> values.newKeyedMessage(topic, key));
   }
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
   public List<String> append(List<Message> messages) {
-    return writer().append(messages);
+    return requireWritableTransaction().append(messages);
   }
 
   /**
@@ -220,7 +220,7 @@ public class TransactionalOutbox {
    * @throws DataAccessException if the database fails
    */
   public String schedule(Message message, Instant due) {
-    return writer().schedule(message, due);
+    return requireWritableTransaction().schedule(message, due);
   }
 
   /**
@@ -228,7 +228,7 @@ public class TransactionalOutbox {
    * {@link #append(Message, Object)}.
    */
   public String schedule(Message message, Object value, Instant due) {
-    return schedule(written(message, value), due);
+    return schedule(withSerializedBody(message, value), due);
   }
 
   /**
@@ -247,7 +247,7 @@ public class TransactionalOutbox {
    * @return false, and nothing is changed, if the message is released, cancelled or unknown
    */
   public boolean reschedule(String id, Instant due) {
-    return writer().reschedule(id, due);
+    return requireWritableTransaction().reschedule(id, due);
   }
 
   /**
@@ -257,19 +257,19 @@ public class TransactionalOutbox {
    *     is released, cancelled or unknown
    */
   public boolean cancel(String id) {
-    return writer().cancel(id);
+    return requireWritableTransaction().cancel(id);
   }
 
   /** Appends an event that was published through Spring. */
   void appendPublished(Object event) {
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
-      throw PublishedEvents.refuse(
+      throw PublishedEvents.notPublishedError(
           event,
           "there is no transaction. Publish it in a method with @Transactional that is called from"
               + " another class, or send it at once with BowlineSender");
     }
     logIfTooLate(event);
-    writer().appendPublished(message(event));
+    requireWritableTransaction().appendPublished(message(event));
   }
 
   /**
@@ -281,26 +281,26 @@ public class TransactionalOutbox {
           "An event of {} is not sent, since {}, or give the method @Transactional(propagation ="
               + " REQUIRES_NEW)",
           event.getClass().getName(),
-          TransactionEnds.ADVICE);
+          TransactionEnds.ALREADY_ENDED_MESSAGE);
     }
   }
 
-  private OutboxWriter writer() {
+  private OutboxWriter requireWritableTransaction() {
     if (TransactionEnds.hasEnded()) {
-      throw refused(TransactionEnds.ADVICE);
+      throw notWrittenError(TransactionEnds.ALREADY_ENDED_MESSAGE);
     }
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
-      throw refused(
+      throw notWrittenError(
           "there is no transaction. Call it in a method with @Transactional, from another class:"
               + " Spring begins no transaction for calls within a class");
     }
     if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
-      throw refused("the transaction is read-only. Call it in one that is not");
+      throw notWrittenError("the transaction is read-only. Call it in one that is not");
     }
     return writer;
   }
 
-  private IllegalStateException refused(String why) {
+  private IllegalStateException notWrittenError(String why) {
     return new IllegalStateException(
         "Nothing was written to outbox " + writer.name() + ", since " + why);
   }

@@ -105,7 +105,8 @@ final class ApplicationMapperTest {
 
   private static String json(ApplicationContext context, Object value) {
     return new String(
-        context.getBean(ValueMessages.class).with(Message.to("orders"), value).body(), UTF_8);
+        context.getBean(ValueMessages.class).withSerializedBody(Message.to("orders"), value).body(),
+        UTF_8);
   }
 
   private static void isRefused(ApplicationContext context, String advice) {

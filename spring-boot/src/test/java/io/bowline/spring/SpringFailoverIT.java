@@ -87,7 +87,7 @@ final class SpringFailoverIT {
   @Test
   void workOfAnOutboxDiscardsItAfterTheCallersRollback() throws Exception {
     JdbcOutbox outbox =
-        JdbcOutbox.in(pool, name).transactions(PlatformTransactions.joining(manager, pool));
+        JdbcOutbox.in(pool, name).transactions(PlatformTransactions.ofOutbox(manager, pool));
     OutboxWork<String> append = c -> outbox.append(c, Message.to(Shop.TOPIC).text("100"));
     new TransactionTemplate(manager)
         .executeWithoutResult(

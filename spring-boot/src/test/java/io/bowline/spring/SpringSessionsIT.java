@@ -109,7 +109,8 @@ final class SpringSessionsIT {
     JdbcSchema.of(pool).create();
     PlatformTransactions transactions =
         PlatformTransactions.ofInbox(new DataSourceTransactionManager(pool), pool)
-            .with(isolation.value(), TransactionDefinition.TIMEOUT_DEFAULT, connection -> {});
+            .withIsolationAndTimeout(
+                isolation.value(), TransactionDefinition.TIMEOUT_DEFAULT, connection -> {});
     Received message =
         Received.of(new Received.Origin(Shop.TOPIC, 0, "0", "m"), "user-7", Map.of(), new byte[0]);
     try (JdbcInbox inbox =

@@ -85,55 +85,57 @@ import org.slf4j.LoggerFactory;
 final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaTransport.class);
 
-  private static final int SHORT_MILLIS = 2_000;
+  private static final int LOGIN_CHECK_TIMEOUT_MILLIS = 2_000;
 
-  private static final DescribeClusterOptions SHORT =
-      new DescribeClusterOptions().timeoutMs(SHORT_MILLIS);
+  private static final DescribeClusterOptions LOGIN_CHECK_OPTIONS =
+      new DescribeClusterOptions().timeoutMs(LOGIN_CHECK_TIMEOUT_MILLIS);
 
   /** How long an answer may be missing before {@link SecurityProbe} looks for the reason. */
-  private static final Duration PROBE_AFTER = Duration.ofSeconds(1);
+  private static final Duration SECURITY_PROBE_DELAY = Duration.ofSeconds(1);
 
   private final TransportConfig config;
   private final SafeSettings settings;
   private final ReadAheadMemory readAhead;
-  private final SharedAdmin client;
+  private final SharedAdmin adminClient;
   private final KafkaAdmin admin;
   private final KafkaSenders senders;
-  private final ConsumingConnection consuming;
+  private final ConsumingConnection consumingConnection;
 
-  /** The last result of {@link #lanes}, valid as long as sends find these partitions. */
-  private final Map<String, Integer> lanes = new ConcurrentHashMap<>();
+  /**
+   * The last result of {@link #laneCountsByTopic}, valid as long as sends find these partitions.
+   */
+  private final Map<String, Integer> laneCountsByTopic = new ConcurrentHashMap<>();
 
   /**
    * The admin requests that all subscriptions share. Null until the first subscription opens them.
    */
-  private ReadingRequests.@Nullable Shared reading;
+  private ReadingRequests.@Nullable Shared readingRequests;
 
   private volatile boolean closed;
 
-  private KafkaTransport(TransportConfig config, SafeSettings settings, SharedAdmin client) {
+  private KafkaTransport(TransportConfig config, SafeSettings settings, SharedAdmin adminClient) {
     this.config = config;
     BrokerEvents logged = new ConnectionLog(config.address(), config.events());
     this.settings = settings;
     this.readAhead = new ReadAheadMemory(config.events());
-    this.client = client;
+    this.adminClient = adminClient;
     this.admin =
         new KafkaAdmin(
-            client,
+            adminClient,
             config.connectTimeout(),
-            settings::largestRequest,
+            settings::maxRequestBytes,
             provision ->
                 new KafkaGrowth(
-                    client,
+                    adminClient,
                     this,
-                    this::counted,
+                    this::updateLaneCount,
                     provision,
                     config.connectTimeout(),
                     settings.checkInterval()),
-            () -> made(config, settings, () -> new KafkaConsumer<>(settings.cursor())));
-    ProducerOpener producers = new ProducerOpener(settings, "", this::producer);
-    ProducerOpener ofRelays = new ProducerOpener(settings, "-outbox-0", this::producer);
-    BatchLimits limits = new BatchLimits(settings, admin::limitOf);
+            () -> openClient(config, settings, () -> new KafkaConsumer<>(settings.forCursor())));
+    ProducerOpener producers = new ProducerOpener(settings, "", this::openProducer);
+    ProducerOpener ofRelays = new ProducerOpener(settings, "-outbox-0", this::openProducer);
+    BatchLimits limits = new BatchLimits(settings, admin::fetchMaxMessageBytes);
     this.senders =
         new KafkaSenders(
             events -> createPair(producers, limits, events),
@@ -142,42 +144,45 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
             // other producers.
             new RunSenders(
                 (number, large) ->
-                    sender(
-                        producers.runs(number, large), config.events(BrokerEvents.NONE), copies()),
-                limits::takesRunBatches),
+                    createSender(
+                        producers.runProducerOpener(number, large),
+                        config.events(BrokerEvents.NONE),
+                        createCompressedCopies()),
+                limits::acceptsRunBatches),
             logged);
-    this.consuming = new ConsumingConnection(logged);
+    this.consumingConnection = new ConsumingConnection(logged);
   }
 
   private SenderPair createPair(ProducerOpener producers, BatchLimits limits, BrokerEvents events) {
     return new SenderPair(
-        sender(producers::usual, config.events(events), copies()),
-        sender(producers.large(), config.events(events), copies()),
-        limits::takesLargeBatches);
+        createSender(
+            producers::openWithDefaultBatches, config.events(events), createCompressedCopies()),
+        createSender(producers.largeBatchOpener(), config.events(events), createCompressedCopies()),
+        limits::acceptsLargeBatches);
   }
 
-  private Producer<byte[], byte[]> producer(Map<String, Object> chosen) {
-    return made(config, settings, () -> new KafkaProducer<>(chosen));
+  private Producer<byte[], byte[]> openProducer(Map<String, Object> producerSettings) {
+    return openClient(config, settings, () -> new KafkaProducer<>(producerSettings));
   }
 
-  private CompressedCopies copies() {
+  private CompressedCopies createCompressedCopies() {
     return new CompressedCopies(
         codec ->
-            sender(
-                () -> producer(settings.compressing(codec)),
+            createSender(
+                () -> openProducer(settings.forCompressingProducer(codec)),
                 config.events(BrokerEvents.NONE),
                 null));
   }
 
-  private KafkaSender sender(
+  private KafkaSender createSender(
       Supplier<Producer<byte[], byte[]>> producers,
       TransportConfig reporting,
       @Nullable CompressedCopies copies) {
     return new KafkaSender(
         producers,
         reporting,
-        new LoginWatch(() -> client.get().describeCluster(SHORT).nodes()),
-        lanes::remove,
+        new LoginWatch(() -> adminClient.get().describeCluster(LOGIN_CHECK_OPTIONS).nodes()),
+        laneCountsByTopic::remove,
         copies,
         System::nanoTime);
   }
@@ -188,11 +193,11 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     SafeSettings settings = SafeSettings.of(config);
     SharedAdmin client =
         new SharedAdmin(
-            () -> made(config, settings, () -> Admin.create(settings.admin())), settings);
+            () -> openClient(config, settings, () -> Admin.create(settings.forAdmin())), settings);
     try {
-      reach(config, settings, client.get());
+      awaitBroker(config, settings, client.get());
       // The first send opens the producer, but errors in its settings are reported now.
-      made(config, settings, () -> ProducerConfig.configDef().parse(settings.producer()));
+      openClient(config, settings, () -> ProducerConfig.configDef().parse(settings.forProducer()));
       KafkaTransport opened = new KafkaTransport(config, settings, client);
       LOG.info("Opened {}", config.address());
       return opened;
@@ -203,25 +208,26 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     }
   }
 
-  private static void reach(TransportConfig config, SafeSettings settings, Admin client) {
-    String tried = "Reaching Kafka at " + hosts(config);
+  private static void awaitBroker(TransportConfig config, SafeSettings settings, Admin client) {
+    String tried = "Reaching Kafka at " + formatHosts(config);
     KafkaFuture<?> answer = client.describeCluster().nodes();
     Duration whole = config.connectTimeout();
-    Duration soon = Durations.min(whole, PROBE_AFTER);
-    if (isThere(answer, soon, tried)) {
+    Duration soon = Durations.min(whole, SECURITY_PROBE_DELAY);
+    if (awaitAnswer(answer, soon, tried)) {
       return;
     }
     for (String host : config.address().hosts(SafeSettings.DEFAULT_PORT)) {
-      Optional<String> mismatch = SecurityProbe.mismatch(host, settings.protocol());
+      Optional<String> mismatch =
+          SecurityProbe.findProtocolMismatch(host, settings.securityProtocol());
       if (mismatch.isPresent()) {
         throw new TransportException(Verdict.REFUSED, tried + " failed: " + mismatch.get() + ".");
       }
     }
-    if (!isThere(answer, whole.minus(soon), tried)) {
+    if (!awaitAnswer(answer, whole.minus(soon), tried)) {
       throw new TransportException(
           Verdict.UNKNOWN,
           "%s failed: none of them answered as a Kafka broker within %s%s. Check the address, the"
-                  .formatted(tried, Durations.words(whole), unresolved(config))
+                  .formatted(tried, Durations.format(whole), describeUnresolvedHosts(config))
               + " network, security.protocol, and that a broker runs there.");
     }
   }
@@ -230,7 +236,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
    * Waits for the broker's answer, and returns whether it arrived in time. Throws if the broker
    * refused.
    */
-  private static boolean isThere(KafkaFuture<?> answer, Duration atMost, String tried) {
+  private static boolean awaitAnswer(KafkaFuture<?> answer, Duration atMost, String tried) {
     try {
       KafkaAnswers.await(answer, atMost, tried);
       return true;
@@ -244,30 +250,31 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   }
 
   /** Opens a Kafka client, which fails for invalid settings and for hosts without an address. */
-  private static <T> T made(TransportConfig config, SafeSettings settings, Supplier<T> maker) {
+  private static <T> T openClient(
+      TransportConfig config, SafeSettings settings, Supplier<T> maker) {
     try {
-      return ContextLoader.finding(KafkaTransport.class, maker);
+      return ContextLoader.runWithLoaderOf(KafkaTransport.class, maker);
     } catch (KafkaException e) {
-      String unresolved = unresolved(config);
+      String unresolved = describeUnresolvedHosts(config);
       Verdict verdict = unresolved.isEmpty() ? Verdict.REFUSED : Verdict.UNKNOWN;
       // The cause is left out, since Kafka's message quotes settings, which may be secret.
       throw new TransportException(
           verdict,
           "Cannot open %s: %s%s. Check the properties and the address."
-              .formatted(config.address(), settings.explained(e), unresolved));
+              .formatted(config.address(), settings.describeOpenFailure(e), unresolved));
     }
   }
 
-  private static String unresolved(TransportConfig config) {
+  private static String describeUnresolvedHosts(TransportConfig config) {
     List<String> names =
         config.address().hosts(SafeSettings.DEFAULT_PORT).stream()
             .map(host -> host.substring(0, host.lastIndexOf(':')))
-            .filter(name -> !resolves(name))
+            .filter(name -> !isResolvable(name))
             .toList();
     return names.isEmpty() ? "" : " (no address is known for " + String.join(", ", names) + ")";
   }
 
-  private static boolean resolves(String name) {
+  private static boolean isResolvable(String name) {
     try {
       return InetAddress.getAllByName(name).length > 0;
     } catch (UnknownHostException e) {
@@ -275,20 +282,20 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     }
   }
 
-  private static String hosts(TransportConfig config) {
+  private static String formatHosts(TransportConfig config) {
     return String.join(",", config.address().hosts(SafeSettings.DEFAULT_PORT));
   }
 
   @Override
   public int lanes(String topic) {
-    Integer known = lanes.get(topic);
+    Integer known = laneCountsByTopic.get(topic);
     if (known != null) {
       return known;
     }
     requireOpen("Looking up topic " + topic);
-    int found = admin.partitions(topic);
-    senders.warm(topic, found);
-    lanes.put(topic, found);
+    int found = admin.fetchPartitionCount(topic);
+    senders.preloadPartitions(topic, found);
+    laneCountsByTopic.put(topic, found);
     return found;
   }
 
@@ -296,7 +303,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   @Override
   public void ping(String topic) {
     try {
-      admin.partitions(topic);
+      admin.fetchPartitionCount(topic);
     } catch (TransportException failure) {
       Throwable answer = failure.getCause();
       if (!(answer instanceof UnknownTopicOrPartitionException
@@ -308,8 +315,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   }
 
   /** Updates the cached number of lanes after the topic was seen with this many partitions. */
-  void counted(String topic, int partitions) {
-    lanes.replace(topic, partitions);
+  void updateLaneCount(String topic, int partitions) {
+    laneCountsByTopic.replace(topic, partitions);
   }
 
   @Override
@@ -324,7 +331,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
-    return senders.of(message).send(message);
+    return senders.senderFor(message).send(message);
   }
 
   @Override
@@ -361,7 +368,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   @Internal
   @Override
   public void prepareWithdrawableSends(String topic, int lanes) {
-    senders.warmForRelays(topic, lanes);
+    senders.preloadForRelays(topic, lanes);
   }
 
   @Override
@@ -372,38 +379,40 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener listener) {
     requireOpen("Subscribing to topic " + spec.topic());
-    lanes.remove(spec.topic());
-    ReadingRequests requests = new ReadingRequests(reading(), spec);
+    laneCountsByTopic.remove(spec.topic());
+    ReadingRequests requests = new ReadingRequests(sharedReadingRequests(), spec);
     // These requests are sent together, since each answer may take a long round trip.
     Future<String> cluster = admin.clusterId();
-    Future<?> access = requests.begin();
-    TopicDescription topic = admin.described(spec.topic());
+    Future<?> access = requests.startInitialLookups();
+    TopicDescription topic = admin.describeTopic(spec.topic());
     requests.checkAccess(access);
     String clusterId =
         KafkaAnswers.await(cluster, config.connectTimeout(), "Looking up the cluster's id");
     int count = topic.partitions().size();
-    MemoryBudget.Share memory = readAhead.share();
-    ReadAhead usual = ReadAhead.atLeast(memory.least(), count);
+    MemoryBudget.Share memory = readAhead.newSubscriptionShare();
+    ReadAhead usual = ReadAhead.forGuaranteedBytes(memory.floorBytes(), count);
     KafkaSubscription subscription =
         new KafkaSubscription(
             values ->
-                made(
+                openClient(
                     config,
                     settings,
                     () ->
                         new KafkaConsumer<>(
-                            settings.consumer(spec, usual), new ByteArrayDeserializer(), values)),
+                            settings.forConsumer(spec, usual),
+                            new ByteArrayDeserializer(),
+                            values)),
             spec,
-            settings.readAhead(usual),
+            settings.adjustReadAhead(usual),
             memory,
             listener,
             config.connectTimeout(),
-            new TopicWatch(clusterId, topic.topicId(), requests::topic, consuming),
-            requests::lanes,
-            new SilentLanes(requests::ends),
-            new Compaction(requests::cleanupPolicy, requests::hasTransactions, spec.topic()),
+            new TopicWatch(clusterId, topic.topicId(), requests::lookUpTopic, consumingConnection),
+            requests::lookUpLanes,
+            new SilentLanes(requests::lookUpEndOffsets),
+            new Compaction(requests::lookUpCleanupPolicy, requests::hasTransactions, spec.topic()),
             new ClockWatch(System::currentTimeMillis, settings.sessionTimeout()),
-            requests::progress);
+            requests::lookUpProgress);
     try {
       subscription.start();
       return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
@@ -414,26 +423,29 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   }
 
   /** Running consumers get a second admin client, so that no caller queues behind their checks. */
-  private synchronized ReadingRequests.Shared reading() {
+  private synchronized ReadingRequests.Shared sharedReadingRequests() {
     requireOpen("Subscribing");
-    if (reading == null) {
+    if (readingRequests == null) {
       SharedAdmin background =
           new SharedAdmin(
-              () -> made(config, settings, () -> Admin.create(settings.backgroundAdmin())),
+              () -> openClient(config, settings, () -> Admin.create(settings.forBackgroundAdmin())),
               settings);
-      admin.askForBacklogsBy(background);
-      reading = new ReadingRequests.Shared(client, background);
+      admin.useForBacklogLookups(background);
+      readingRequests = new ReadingRequests.Shared(adminClient, background);
     }
-    return reading;
+    return readingRequests;
   }
 
   @Override
   public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     requireOpen("Starting group " + spec.group());
-    int count = admin.partitions(spec.topic());
+    int count = admin.fetchPartitionCount(spec.topic());
     Supplier<Consumer<byte[], byte[]>> members =
-        () -> made(config, settings, () -> new KafkaConsumer<>(settings.consumer(spec, count)));
-    return new FirstCommits(client, spec, config.connectTimeout(), members).store(count, time);
+        () ->
+            openClient(
+                config, settings, () -> new KafkaConsumer<>(settings.forConsumer(spec, count)));
+    return new FirstCommits(adminClient, spec, config.connectTimeout(), members)
+        .commitStart(count, time);
   }
 
   @Override
@@ -454,11 +466,11 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     closed = true;
     senders.close();
     synchronized (this) {
-      if (reading != null) {
-        reading.background().close(Duration.ZERO);
+      if (readingRequests != null) {
+        readingRequests.backgroundAdmin().close(Duration.ZERO);
       }
     }
-    client.close(config.connectTimeout());
+    adminClient.close(config.connectTimeout());
     LOG.info("Closed {}", config.address());
   }
 

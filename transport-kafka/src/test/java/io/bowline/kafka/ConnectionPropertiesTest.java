@@ -42,7 +42,7 @@ final class ConnectionPropertiesTest {
   }
 
   private static Map<String, Object> producer(Map<String, String> changed) {
-    return SafeSettings.of(config("h:9092", changed)).producer();
+    return SafeSettings.of(config("h:9092", changed)).forProducer();
   }
 
   @ParameterizedTest

@@ -47,9 +47,9 @@ final class KafkaClusterGrowthIT extends GrowthConformance {
   void keysKeepTheirOrderWhenABrokerDiesDuringOneGrowthAndMissesTheNext() {
     try (Environment env = new Environment(broker())) {
       GrowingTopic topic = new GrowingTopic(env);
-      ReliableProducer producer = topic.producer(env.transport()).open();
-      topic.send(producer);
-      topic.start();
+      ReliableProducer producer = topic.producerBuilder(env.transport()).open();
+      topic.sendRound(producer);
+      topic.startMember();
       for (int lanes : List.of(4, 8)) {
         BiConsumer<Growth, Duration> meanwhile =
             (growth, left) -> {
@@ -64,9 +64,9 @@ final class KafkaClusterGrowthIT extends GrowthConformance {
       }
       topic.awaitWaitingLanes(3);
       restart();
-      topic.send(producer);
+      topic.sendRound(producer);
       topic.assertInOrder(topic.place.group());
-      assertEquals(0, topic.metric("bowline.producer.unprotected.moves"));
+      assertEquals(0, topic.metricSum("bowline.producer.unprotected.moves"));
     }
   }
 

@@ -92,7 +92,7 @@ final class KafkaOutageIT extends OutageConformance {
         sendRuns(transport, healthy, 500).forEach(CompletableFuture::join);
         assertEquals(List.of(), stuck.stream().filter(CompletableFuture::isDone).toList());
       } finally {
-        failing.forEach(topic -> kafka.set(topic, TopicFindings.MIN_IN_SYNC, "1"));
+        failing.forEach(topic -> kafka.set(topic, TopicFindings.MIN_IN_SYNC_SETTING, "1"));
       }
       stuck.forEach(CompletableFuture::join);
     } finally {
@@ -105,7 +105,8 @@ final class KafkaOutageIT extends OutageConformance {
     Map<Integer, List<Integer>> replicas = new HashMap<>();
     IntStream.range(0, lanes).forEach(lane -> replicas.put(lane, List.of(1, follower)));
     NewTopic topic =
-        new NewTopic(PlainKafka.name(), replicas).configs(Map.of(TopicFindings.MIN_IN_SYNC, "2"));
+        new NewTopic(PlainKafka.name(), replicas)
+            .configs(Map.of(TopicFindings.MIN_IN_SYNC_SETTING, "2"));
     PlainKafka.get(kafka.admin.createTopics(List.of(topic)).all());
     return topic.name();
   }
@@ -136,7 +137,8 @@ final class KafkaOutageIT extends OutageConformance {
   private Optional<BrokerFault> outage(String topic, IntPredicate lanes) {
     return Optional.of(
         BrokerFault.of(
-            () -> strike(topic, lanes), () -> kafka.set(topic, TopicFindings.MIN_IN_SYNC, "2")));
+            () -> strike(topic, lanes),
+            () -> kafka.set(topic, TopicFindings.MIN_IN_SYNC_SETTING, "2")));
   }
 
   /** A partition needs no more replicas in sync than it has, so the healthy ones keep two. */
@@ -149,7 +151,7 @@ final class KafkaOutageIT extends OutageConformance {
         PlainKafka.get(kafka.admin.alterPartitionReassignments(change).all());
       }
     }
-    kafka.set(topic, TopicFindings.MIN_IN_SYNC, "3");
+    kafka.set(topic, TopicFindings.MIN_IN_SYNC_SETTING, "3");
     try (KafkaProducer<byte[], byte[]> producer =
         kafka.producer(Map.of("retries", 0, "enable.idempotence", false))) {
       all.stream()

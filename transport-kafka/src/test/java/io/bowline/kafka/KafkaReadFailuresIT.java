@@ -160,7 +160,7 @@ final class KafkaReadFailuresIT {
     open(server.address(), "classic").close();
     kafka.store(topic, 0, "a");
     SafeSettings settings = SafeSettings.of(Patience.config(server.address()));
-    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.admin()), settings);
+    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.forAdmin()), settings);
     try (KafkaProducer<byte[], byte[]> open = kafka.producer(Map.of("transactional.id", topic))) {
       open.initTransactions();
       open.beginTransaction();
@@ -168,7 +168,7 @@ final class KafkaReadFailuresIT {
       Map<Integer, CompletableFuture<Long>> ends =
           new ReadingRequests(
                   new ReadingRequests.Shared(admin, admin), new SubscriptionSpec(topic, topic, 1))
-              .ends(Set.of(0));
+              .lookUpEndOffsets(Set.of(0));
       assertEquals(1, PlainKafka.get(Objects.requireNonNull(ends.get(0))));
     } finally {
       admin.close(Duration.ZERO);

@@ -89,12 +89,15 @@ final class SpringKafkaMigrationIT implements Migration.Pair {
 
   @Test
   void aPairMovesConsumerFirstAndOnlyANewGroupSkipsWhatWaits() throws Exception {
-    send("key", "-1");
-    new Migration(bowline, this).consumerFirst();
+    sendByOldProducer("key", "-1");
+    new Migration(bowline, this).migrateConsumerFirst();
 
     CompletableFuture<String> first = new CompletableFuture<>();
-    bowline.consumer(topic, topic + "-new").fromNewest().start(one -> first.complete(read(one)));
-    send("key", "later");
+    bowline
+        .consumer(topic, topic + "-new")
+        .fromNewest()
+        .start(one -> first.complete(readText(one)));
+    sendByOldProducer("key", "later");
     Patience.until("the new group has a message", first::isDone);
     assertEquals("later", first.join());
   }
@@ -103,13 +106,13 @@ final class SpringKafkaMigrationIT implements Migration.Pair {
   void aPairMovesProducerFirstWithADefaultTypeAndBothConsumersAtOnce() throws Exception {
     oldConsumer.put(DEFAULT_TYPE, Order.class.getName());
     overlap = true;
-    new Migration(bowline, this).producerFirst();
+    new Migration(bowline, this).migrateProducerFirst();
   }
 
   @Test
   @Tag("long")
   void aPairMovesProducerFirstWithTheTypeHeader() throws Exception {
-    new Migration(bowline, this).producerFirst();
+    new Migration(bowline, this).migrateProducerFirst();
   }
 
   @Test
@@ -119,16 +122,16 @@ final class SpringKafkaMigrationIT implements Migration.Pair {
     bowline.close();
     bowline = connect("&" + STRATEGY + "=" + RoundRobinAssignor.class.getName());
     overlap = true;
-    new Migration(bowline, this).consumerFirst();
+    new Migration(bowline, this).migrateConsumerFirst();
   }
 
   @Override
-  public void send(String key, String text) {
+  public void sendByOldProducer(String key, String text) {
     template.send(topic, key, new Order(text)).join();
   }
 
   @Override
-  public AutoCloseable consume(Consumer<String> handler) {
+  public AutoCloseable startOldConsumer(Consumer<String> handler) {
     MessageListener<String, Order> listener = record -> handler.accept(record.value().number());
     ContainerProperties properties = new ContainerProperties(topic);
     properties.setMessageListener(listener);
@@ -148,17 +151,17 @@ final class SpringKafkaMigrationIT implements Migration.Pair {
   }
 
   @Override
-  public ConsumerBuilder consumer() {
+  public ConsumerBuilder prepareNewConsumer() {
     return bowline.consumer(topic, group).fromNewest();
   }
 
   @Override
-  public String read(Received message) {
+  public String readText(Received message) {
     return JsonMapper.shared().readValue(message.body(), TYPES.of(message)).number();
   }
 
   @Override
-  public Message message(String text) {
+  public Message newMessage(String text) {
     Message message =
         Message.to(topic)
             .type(Order.class.getSimpleName())

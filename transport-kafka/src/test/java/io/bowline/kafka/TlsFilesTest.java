@@ -41,7 +41,7 @@ final class TlsFilesTest {
   }
 
   private static SslEngineFactory client(SafeSettings settings) {
-    Map<String, Object> all = settings.admin();
+    Map<String, Object> all = settings.forAdmin();
     all.putAll(new AdminClientConfig(all).values());
     SslEngineFactory engines = new TlsFiles.Engines();
     engines.configure(all);
@@ -95,6 +95,7 @@ final class TlsFilesTest {
   @Test
   void theFactoryOfTheUserIsKept() {
     String name = "ssl.engine.factory.class";
-    assertEquals("Own", SafeSettings.of(config.properties(Map.of(name, "Own"))).admin().get(name));
+    assertEquals(
+        "Own", SafeSettings.of(config.properties(Map.of(name, "Own"))).forAdmin().get(name));
   }
 }

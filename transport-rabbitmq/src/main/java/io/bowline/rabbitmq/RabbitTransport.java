@@ -77,25 +77,27 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
     this.topics =
         new RabbitTopics(
             new RequestChannels(
-                connections.consuming().first(), connections.budget(), settings.connectTimeout()),
+                connections.consuming().primaryConnection(),
+                connections.budget(),
+                settings.connectTimeout()),
             settings);
-    this.groups = new GroupQueues(topics, settings.queuesExpire(), settings.mapping());
-    this.letters = new RabbitLetters(topics, groups, settings.mapping());
+    this.groups = new GroupQueues(topics, settings.queueExpiry(), settings.queueMapping());
+    this.letters = new RabbitLetters(topics, groups, settings.queueMapping());
     this.audit = new RabbitAudit(topics, settings);
     this.deadLetters =
         new DeadLetterExchanges(
             connections.deadLetters(), settings.confirmTimeout(), audit::deadLetterRoute);
     this.spillFiles = new SpillFiles(settings.prefetchDiskBytes());
-    this.admin = new RabbitAdmin(topics, groups, audit, settings.mapping());
+    this.admin = new RabbitAdmin(topics, groups, audit, settings.queueMapping());
     this.publisher = new RabbitPublisher(connections.publishing(), topics, letters, settings);
   }
 
   static RabbitTransport open(RabbitSettings settings) {
     RabbitTransport transport = new RabbitTransport(settings);
-    SupervisedConnection first = transport.connections.consuming().first();
+    SupervisedConnection first = transport.connections.consuming().primaryConnection();
     try {
       first.start();
-      first.await(settings.connectTimeout());
+      first.awaitConnection(settings.connectTimeout());
     } catch (TransportException e) {
       transport.connections.close();
       throw e;
@@ -106,7 +108,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public int lanes(String topic) {
-    return topics.findAnew(topic).lanes();
+    return topics.reloadTopic(topic).lanes();
   }
 
   @Override
@@ -152,16 +154,16 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
-    RabbitSubscription subscription = join(spec, lanes);
+    RabbitSubscription subscription = joinGroup(spec, lanes);
     return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
-  private RabbitSubscription join(SubscriptionSpec spec, LaneListener lanes) {
-    Optional<String> named = settings.mapping().ofGroup(spec.topic(), spec.group());
+  private RabbitSubscription joinGroup(SubscriptionSpec spec, LaneListener lanes) {
+    Optional<String> named = settings.queueMapping().queueOfGroup(spec.topic(), spec.group());
     if (named.isPresent()) {
-      return join(spec, new NamedQueue(named.get()), lanes);
+      return joinNamedQueue(spec, new NamedQueue(named.get()), lanes);
     }
-    Topic topic = topics.findAnew(spec.topic());
+    Topic topic = topics.reloadTopic(spec.topic());
     if (topic.queue() != null) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -171,35 +173,40 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
     TagBindings bindings = new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags());
     boolean byTags = groups.mayCreate(spec.topic(), spec.group()) && bindings.markIfNew();
     List<QueueKind> queues =
-        groups.ensure(spec.topic(), spec.group(), topic, byTags ? Keys.NONE : Keys.ALL);
-    groups.late().subscribed(spec);
-    boolean filtered = bindings.extend(queues.get(0));
+        groups.ensureQueues(spec.topic(), spec.group(), topic, byTags ? Keys.NONE : Keys.ALL);
+    groups.lateGroups().warnIfAddedLate(spec);
+    boolean filtered = bindings.addBindings(queues.get(0));
     Membership membership =
         new Membership(
-            () -> groups.missing(spec.topic(), spec.group(), topic.lanes()),
-            () -> renew(spec, topic.lanes()),
+            () -> groups.findMissingLanes(spec.topic(), spec.group(), topic.lanes()),
+            () -> recreateQueues(spec, topic.lanes()),
             () -> audit.queues(spec.topic()),
-            groups.deletions(spec.topic(), spec.group()).filter(DeletionRecord::showsDeletion));
-    return open(membership, target(spec, queues, named), filtered, lanes);
+            groups
+                .deletionRecord(spec.topic(), spec.group())
+                .filter(DeletionRecord::showsDeletion));
+    return openSubscription(membership, toConsumeTarget(spec, queues, named), filtered, lanes);
   }
 
-  private RabbitSubscription join(SubscriptionSpec spec, NamedQueue queue, LaneListener lanes) {
+  private RabbitSubscription joinNamedQueue(
+      SubscriptionSpec spec, NamedQueue queue, LaneListener lanes) {
     String what = "look for queue " + queue.name();
     QueueKind kind =
-        topics.ask(what, channels -> queue.inspect(channels, spec.topic(), spec.group()));
+        topics.withChannel(
+            what, channels -> queue.inspectForConsumer(channels, spec.topic(), spec.group()));
     Membership membership =
         new Membership(
-            () -> topics.ask(what, queue::isDeleted) ? Set.of(0) : Set.of(),
-            () -> topics.ask(what, queue::require),
+            () -> topics.withChannel(what, queue::isDeleted) ? Set.of(0) : Set.of(),
+            () -> topics.withChannel(what, queue::requireExists),
             () -> audit.queues(spec.topic()),
             Optional.empty());
-    return open(membership, target(spec, List.of(kind), Optional.of(queue.name())), false, lanes);
+    return openSubscription(
+        membership, toConsumeTarget(spec, List.of(kind), Optional.of(queue.name())), false, lanes);
   }
 
-  private ConsumeTarget target(
+  private ConsumeTarget toConsumeTarget(
       SubscriptionSpec spec, List<QueueKind> queues, Optional<String> named) {
     int usual = Math.min(settings.usualPrefetch(), spec.maxUnsettled());
-    int most = Math.min(settings.prefetch(), spec.maxUnsettled());
+    int most = Math.min(settings.maxPrefetch(), spec.maxUnsettled());
     return new ConsumeTarget(
         spec.topic(),
         spec.group(),
@@ -207,26 +214,32 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
         usual,
         most,
         named,
-        settings.mapping().keepsRoutedIds(spec.topic(), spec.group()),
+        settings.queueMapping().keepsRoutedIds(spec.topic(), spec.group()),
         deadLetters);
   }
 
-  private RabbitSubscription open(
+  private RabbitSubscription openSubscription(
       Membership membership, ConsumeTarget target, boolean filtered, LaneListener lanes) {
     Reservation channels =
-        connections.consuming().reserve(target.lanes(), settings.connectTimeout());
+        connections.consuming().reserveChannels(target.lanes(), settings.connectTimeout());
     Supplier<RabbitSubscription> opening =
         () -> {
-          Connection connection = channels.connection().await(settings.connectTimeout());
+          Connection connection = channels.connection().awaitConnection(settings.connectTimeout());
           connections.budget().requireRoom();
           RabbitSubscription subscription =
               new RabbitSubscription(
-                  channels, membership, target, filtered, spillFiles, readAhead.share(), lanes);
+                  channels,
+                  membership,
+                  target,
+                  filtered,
+                  spillFiles,
+                  readAhead.newSubscriptionShare(),
+                  lanes);
           subscription.open(connection);
           return subscription;
         };
     try {
-      return connections.budget().fitting(opening);
+      return connections.budget().retryWithFewerChannels(opening);
     } catch (RuntimeException | Error failure) {
       channels.release();
       throw failure;
@@ -234,8 +247,8 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   }
 
   /** Creates the queues again, unless the topic has changed. */
-  private void renew(SubscriptionSpec spec, int lanes) {
-    Topic topic = topics.findAnew(spec.topic());
+  private void recreateQueues(SubscriptionSpec spec, int lanes) {
+    Topic topic = topics.reloadTopic(spec.topic());
     if (topic.lanes() != lanes) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -244,13 +257,14 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
     }
     // The queues are bound with all routing keys, since the filters of the other members are
     // unknown.
-    List<QueueKind> queues = groups.ensure(spec.topic(), spec.group(), topic, Keys.ALL);
-    new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags()).extend(queues.get(0));
+    List<QueueKind> queues = groups.ensureQueues(spec.topic(), spec.group(), topic, Keys.ALL);
+    new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags())
+        .addBindings(queues.get(0));
   }
 
   @Override
   public boolean isPlacedByEnsure(SubscriptionSpec spec) {
-    return admin.ensured().contains(spec);
+    return admin.ensuredGroups().contains(spec);
   }
 
   @Override
@@ -261,12 +275,12 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
           "Group %s of topic %s cannot start at %s: RabbitMQ keeps no messages for a group before its queues exist. Use fromNewest(), or create the group earlier by ensure"
               .formatted(spec.group(), spec.topic(), time.get()));
     }
-    groups.late().startsAtNewest(spec);
+    groups.lateGroups().markStartsAtNewest(spec);
     // The subscription creates missing queues, which begin with the next message.
     int lanes = lanes(spec.topic());
-    RabbitNames.check(spec.topic(), spec.group());
-    return settings.mapping().ofGroup(spec.topic(), spec.group()).isEmpty()
-        && groups.missing(spec.topic(), spec.group(), lanes).size() == lanes;
+    RabbitNames.requireValidNames(spec.topic(), spec.group());
+    return settings.queueMapping().queueOfGroup(spec.topic(), spec.group()).isEmpty()
+        && groups.findMissingLanes(spec.topic(), spec.group(), lanes).size() == lanes;
   }
 
   @Override

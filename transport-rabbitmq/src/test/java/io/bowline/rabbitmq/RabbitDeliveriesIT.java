@@ -541,7 +541,7 @@ class RabbitDeliveriesIT {
 
   private long members() {
     try {
-      return env.plain().consumerCount(RabbitNames.members(env.topic(), "g"));
+      return env.plain().consumerCount(RabbitNames.membersQueue(env.topic(), "g"));
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }

@@ -24,7 +24,7 @@ class RabbitFixture extends ServerFixture {
 
   @Override
   public boolean deleteGroup(String topic, String group) {
-    String members = RabbitNames.members(topic, group);
+    String members = RabbitNames.membersQueue(topic, group);
     String queues = members.substring(0, members.lastIndexOf('.') + 1);
     management().delete(name -> name.startsWith(queues));
     return true;

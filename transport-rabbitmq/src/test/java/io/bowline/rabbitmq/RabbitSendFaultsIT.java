@@ -18,6 +18,6 @@ final class RabbitSendFaultsIT extends SendFaults {
 
   @Test
   void aWithdrawnMessageIsNotStoredAfterAReconnectButOthersAre() {
-    WithdrawalScenario.check(broker(), /* dropsWhileDown= */ false);
+    WithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* dropsWhileDown= */ false);
   }
 }

@@ -47,7 +47,7 @@ final class SpringAmqpMigrationIT {
   @Test
   void aPairWithAnExchangeMovesConsumerFirst() throws Exception {
     try (Bowline bowline = withExchange()) {
-      new Migration(bowline, new SpringPair(bowline, true)).consumerFirst();
+      new Migration(bowline, new SpringPair(bowline, true)).migrateConsumerFirst();
     }
   }
 
@@ -55,7 +55,7 @@ final class SpringAmqpMigrationIT {
   @Tag("long")
   void aPairWithAnExchangeMovesProducerFirst() throws Exception {
     try (Bowline bowline = withExchange()) {
-      new Migration(bowline, new SpringPair(bowline, true)).producerFirst();
+      new Migration(bowline, new SpringPair(bowline, true)).migrateProducerFirst();
     }
   }
 
@@ -63,14 +63,14 @@ final class SpringAmqpMigrationIT {
   @Tag("long")
   void aPairWithOnlyAQueueMovesConsumerFirst() throws Exception {
     try (Bowline bowline = withOnlyAQueue()) {
-      new Migration(bowline, new SpringPair(bowline, false)).consumerFirst();
+      new Migration(bowline, new SpringPair(bowline, false)).migrateConsumerFirst();
     }
   }
 
   @Test
   void aPairWithOnlyAQueueMovesProducerFirst() throws Exception {
     try (Bowline bowline = withOnlyAQueue()) {
-      new Migration(bowline, new SpringPair(bowline, false)).producerFirst();
+      new Migration(bowline, new SpringPair(bowline, false)).migrateProducerFirst();
     }
   }
 
@@ -97,7 +97,7 @@ final class SpringAmqpMigrationIT {
     }
 
     @Override
-    public void send(String key, String text) {
+    public void sendByOldProducer(String key, String text) {
       MessagePostProcessor withId =
           message -> {
             message.getMessageProperties().setMessageId("order-" + text);
@@ -119,7 +119,7 @@ final class SpringAmqpMigrationIT {
     }
 
     @Override
-    public AutoCloseable consume(Consumer<String> handler) {
+    public AutoCloseable startOldConsumer(Consumer<String> handler) {
       SimpleMessageListenerContainer container = new SimpleMessageListenerContainer(connections);
       container.setQueueNames(queue);
       container.setMessageListener(message -> handler.accept(new String(message.getBody(), UTF_8)));
@@ -133,12 +133,12 @@ final class SpringAmqpMigrationIT {
 
     /** A dedupe store knows a message by the same id as an inbox, and needs no database. */
     @Override
-    public ConsumerBuilder consumer() {
+    public ConsumerBuilder prepareNewConsumer() {
       return bowline.consumer(topic, "billing").concurrency(1).dedupe(new InMemoryDedupeStore());
     }
 
     @Override
-    public Message message(String text) {
+    public Message newMessage(String text) {
       Message message = Message.to(topic).text(text);
       return hasExchange ? message.tag(ROUTING_KEY) : message;
     }

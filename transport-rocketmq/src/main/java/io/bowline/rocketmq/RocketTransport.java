@@ -72,10 +72,10 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   private final RocketSender sender;
   private final OncePerMinute warnings = new OncePerMinute();
   private final ConsumingConnection connection;
-  private final ConcurrentMap<String, Integer> lanes = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, Integer> laneCountsByTopic = new ConcurrentHashMap<>();
   private final TopicRoutes routes;
-  private final NamespaceCheck namespace;
-  private final EnsuredGroups ensured = new EnsuredGroups();
+  private final NamespaceCheck namespaceCheck;
+  private final EnsuredGroups ensuredGroups = new EnsuredGroups();
   private volatile boolean closed;
 
   private RocketTransport(RocketSettings settings, RocketClient client, TopicAdmin admin) {
@@ -86,7 +86,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     readAhead = new ReadAheadMemory(settings.events());
     connection = new ConsumingConnection(settings.events());
     routes = new TopicRoutes(client, admin);
-    namespace = new NamespaceCheck(client);
+    namespaceCheck = new NamespaceCheck(client);
     sender = new RocketSender(settings, messages, new ProxyProducer(client, routes));
   }
 
@@ -94,13 +94,13 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     RocketClient client = new RocketClient(settings);
     TopicAdmin admin = TopicAdmin.of(settings, client);
     try {
-      client.reach();
+      client.requireReachable();
     } catch (RuntimeException e) {
       client.close();
       throw e;
     }
     RocketTransport transport = new RocketTransport(settings, client, admin);
-    log.info("Connected to {}, TLS {}", settings.address(), settings.tls());
+    log.info("Connected to {}, TLS {}", settings.address(), settings.describeTls());
     if (settings.sslEnabled() && !settings.verifiesCertificates()) {
       log.warn(
           "Any server can pretend to be {}: ssl.verify=false accepts any certificate",
@@ -111,48 +111,48 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public int lanes(String topic) {
-    Integer known = lanes.get(topic);
+    Integer known = laneCountsByTopic.get(topic);
     if (known != null) {
       return known;
     }
-    if (!client.exists(RocketNames.topic(topic))) {
-      throw noSuchTopic(topic);
+    if (!client.topicExists(RocketNames.toBrokerTopic(topic))) {
+      throw missingTopicFailure(topic);
     }
-    saw(topic);
-    OptionalInt recorded = admin.lanes(RocketNames.topic(topic));
-    int asked = recorded.orElse(settings.lanes());
-    if (recorded.isEmpty() && settings.namesrv().isPresent()) {
+    onTopicFound(topic);
+    OptionalInt recorded = admin.storedLaneCount(RocketNames.toBrokerTopic(topic));
+    int asked = recorded.orElse(settings.defaultLanes());
+    if (recorded.isEmpty() && settings.nameServers().isPresent()) {
       log.info(
           "Topic {} has no record of its number of lanes: {} are used, as the option lanes says."
               + " All services must use the same number",
           topic,
           asked);
     }
-    lanes.put(topic, asked);
+    laneCountsByTopic.put(topic, asked);
     return asked;
   }
 
   @Override
   public void ping(String topic) {
-    client.exists(RocketNames.topic(topic));
+    client.topicExists(RocketNames.toBrokerTopic(topic));
   }
 
   /** Notifies the sender and the namespace check that a topic exists. */
-  private void saw(String topic) {
-    sender.saw(topic);
-    namespace.checkBy(RocketNames.topic(topic));
+  private void onTopicFound(String topic) {
+    sender.markTopicExists(topic);
+    namespaceCheck.checkWithTopic(RocketNames.toBrokerTopic(topic));
   }
 
   @Override
   public List<String> risks() {
-    return namespace.risks();
+    return namespaceCheck.risks();
   }
 
-  private TransportException noSuchTopic(String topic) {
+  private TransportException missingTopicFailure(String topic) {
     return new TransportException(
         Verdict.REFUSED,
         "RocketMQ at %s has no topic '%s': create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, admin().ensure(…) or mqadmin updateTopic -a"
-                .formatted(settings.endpoints(), RocketNames.topic(topic))
+                .formatted(settings.endpoints(), RocketNames.toBrokerTopic(topic))
             + " +message.type=FIFO");
   }
 
@@ -185,37 +185,41 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener listener) {
-    String topic = RocketNames.topic(spec.topic());
-    String group = RocketNames.group(spec.group());
+    String topic = RocketNames.toBrokerTopic(spec.topic());
+    String group = RocketNames.toBrokerGroup(spec.group());
     SubscribedTopic subscribed = new SubscribedTopic(spec.topic(), lanes(spec.topic()));
     Route route = routes.lookUp(topic).route();
-    namespace.checkBy(topic);
-    Predicate<String> prepared = admin.prepare(topic, group);
+    namespaceCheck.checkWithTopic(topic);
+    Predicate<String> prepared = admin.prepareGroup(topic, group);
     ProxyConsumer consumer = new ProxyConsumer(client, topic, group, spec.tags());
     RocketMember member =
         new RocketMember(
             consumer,
             subscribed,
             spec.group(),
-            RocketTags.areFiltered(spec.tags()),
+            RocketTags.isAppliedByBroker(spec.tags()),
             settings,
             warnings,
             new Preparation(topic, group));
-    int receives = Math.min(settings.receivers(), spec.maxUnsettled());
+    int receives = Math.min(settings.receivesPerMaster(), spec.maxUnsettled());
     int batch = Math.min(RocketSettings.MAX_BATCH, spec.maxUnsettled() / receives);
     Receivers.Plan plan = new Receivers.Plan(receives, batch, prepared);
     Receivers receivers =
-        new Receivers(member, routes.of(topic), plan, connection, client.workers());
+        new Receivers(member, routes.routeOf(topic), plan, connection, client.workers());
     GroupNews news = new GroupNews(receivers::wake);
     try {
       consumer.join(route);
-      admin.watch(member, messages, news);
+      admin.startGroupWatch(member, messages, news);
     } catch (RuntimeException e) {
       consumer.close();
       throw e;
     }
     Intake intake =
-        Intake.of(spec.maxUnsettled(), settings.invisible(), receives, readAhead.share());
+        Intake.of(
+            spec.maxUnsettled(),
+            settings.invisibleTime(),
+            receives,
+            readAhead.newSubscriptionShare());
     RocketSubscription subscription =
         new RocketSubscription(member, receivers, intake, news, messages, listener);
     subscription.start();
@@ -226,9 +230,9 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   private final class Preparation implements Supplier<CompletableFuture<Predicate<String>>> {
     private final String topic;
     private final String group;
-    private CompletableFuture<Predicate<String>> last =
+    private CompletableFuture<Predicate<String>> lastPreparation =
         CompletableFuture.completedFuture(master -> false);
-    private boolean waiting;
+    private boolean queued;
 
     Preparation(String topic, String group) {
       this.topic = topic;
@@ -241,21 +245,22 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
      */
     @Override
     public synchronized CompletableFuture<Predicate<String>> get() {
-      if (!waiting) {
-        waiting = true;
-        last =
-            last.handle((done, failure) -> true)
-                .thenApplyAsync(ended -> run(), client.workers().blocking);
+      if (!queued) {
+        queued = true;
+        lastPreparation =
+            lastPreparation
+                .handle((done, failure) -> true)
+                .thenApplyAsync(ended -> prepareGroup(), client.workers().blockingExecutor);
       }
-      return last;
+      return lastPreparation;
     }
 
-    private Predicate<String> run() {
+    private Predicate<String> prepareGroup() {
       synchronized (this) {
-        waiting = false;
+        queued = false;
       }
       try {
-        return admin.prepare(topic, group);
+        return admin.prepareGroup(topic, group);
       } catch (TransportException e) {
         if (warnings.allows("prepare " + group)) {
           log.warn("Whether group {} exists and keeps order cannot be verified", group, e);
@@ -267,19 +272,20 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public boolean isPlacedByEnsure(SubscriptionSpec spec) {
-    return ensured.contains(spec);
+    return ensuredGroups.contains(spec);
   }
 
   @Override
   public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     lanes(spec.topic()); // refuses a missing topic
-    return admin.start(RocketNames.topic(spec.topic()), RocketNames.group(spec.group()), time);
+    return admin.storeGroupStart(
+        RocketNames.toBrokerTopic(spec.topic()), RocketNames.toBrokerGroup(spec.group()), time);
   }
 
   @Override
   public void delete(TopicSpec topic) {
     admin.delete(topic);
-    lanes.remove(topic.topic());
+    laneCountsByTopic.remove(topic.topic());
   }
 
   @Override
@@ -293,10 +299,10 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     public Provisioning provide(TopicSpec spec, Mode mode) {
       Provisioning found = admin.provide(spec, mode);
       if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
-        routes.lookUp(RocketNames.topic(spec.topic())); // records the topic's masters
-        saw(spec.topic());
-        lanes.put(spec.topic(), spec.lanes());
-        ensured.add(spec);
+        routes.lookUp(RocketNames.toBrokerTopic(spec.topic())); // records the topic's masters
+        onTopicFound(spec.topic());
+        laneCountsByTopic.put(spec.topic(), spec.lanes());
+        ensuredGroups.add(spec);
       }
       return found;
     }
@@ -334,7 +340,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
 
     @Override
     public Optional<BacklogCursor> browse(String topic, String group) {
-      return admin.cursor(new SubscribedTopic(topic, lanes(topic)), group, messages);
+      return admin.openCursor(new SubscribedTopic(topic, lanes(topic)), group, messages);
     }
 
     @Override

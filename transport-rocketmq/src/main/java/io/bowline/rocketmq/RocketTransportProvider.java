@@ -19,10 +19,10 @@ public final class RocketTransportProvider implements TransportProvider {
   public Transport open(TransportConfig config) {
     RocketSettings settings = RocketSettings.of(config);
     try {
-      ClientJar.check();
+      ClientJar.requireCompatible();
       return RocketTransport.open(settings);
     } catch (LinkageError e) {
-      throw ClientJar.unfit(e);
+      throw ClientJar.incompatibleJarFailure(e);
     }
   }
 

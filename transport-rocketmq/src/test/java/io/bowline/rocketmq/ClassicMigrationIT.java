@@ -61,25 +61,25 @@ final class ClassicMigrationIT {
 
   @Test
   void anOrderlyPairMovesConsumerFirst() throws Exception {
-    new Migration(bowline, new ClassicPair(true)).consumerFirst();
+    new Migration(bowline, new ClassicPair(true)).migrateConsumerFirst();
   }
 
   @Test
   @Tag("long")
   void anOrderlyPairMovesProducerFirst() throws Exception {
-    new Migration(bowline, new ClassicPair(true)).producerFirst();
+    new Migration(bowline, new ClassicPair(true)).migrateProducerFirst();
   }
 
   @Test
   @Tag("long")
   void aConcurrentPairMovesConsumerFirst() throws Exception {
-    new Migration(bowline, new ClassicPair(false)).consumerFirst();
+    new Migration(bowline, new ClassicPair(false)).migrateConsumerFirst();
   }
 
   @Test
   @Tag("long")
   void aConcurrentPairMovesProducerFirst() throws Exception {
-    new Migration(bowline, new ClassicPair(false)).producerFirst();
+    new Migration(bowline, new ClassicPair(false)).migrateProducerFirst();
   }
 
   private final class ClassicPair implements Migration.Pair {
@@ -92,7 +92,7 @@ final class ClassicMigrationIT {
     }
 
     @Override
-    public void send(String key, String text) throws Exception {
+    public void sendByOldProducer(String key, String text) throws Exception {
       send(TAG, key, text);
       send(OTHER_TAG, key, "-1");
     }
@@ -108,7 +108,7 @@ final class ClassicMigrationIT {
     }
 
     @Override
-    public AutoCloseable consume(Consumer<String> handler) throws Exception {
+    public AutoCloseable startOldConsumer(Consumer<String> handler) throws Exception {
       DefaultMQPushConsumer consumer = new DefaultMQPushConsumer(group);
       classic.connect(consumer);
       consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
@@ -139,12 +139,12 @@ final class ClassicMigrationIT {
     }
 
     @Override
-    public ConsumerBuilder consumer() throws Exception {
+    public ConsumerBuilder prepareNewConsumer() throws Exception {
       if (orderly) {
-        classic.group(group, true, GroupSetup.NEVER_TO_DLQ);
+        classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
       }
-      for (GroupQueue queue : GroupQueue.of(operator.tools, topic, group)) {
-        long next = queue.position().orElse(0);
+      for (GroupQueue queue : GroupQueue.findAll(operator.tools, topic, group)) {
+        long next = queue.fetchPosition().orElse(0);
         unacknowledged +=
             handled.stream()
                 .filter(each -> each.getQueueId() == queue.queue().getQueueId())
@@ -156,12 +156,12 @@ final class ClassicMigrationIT {
 
     /** The classic client does not wait until the broker has its last offsets. */
     @Override
-    public long unacknowledged() {
+    public long unacknowledgedCount() {
       return unacknowledged;
     }
 
     @Override
-    public Message message(String text) {
+    public Message newMessage(String text) {
       return Message.to(topic).tag(TAG).text(text);
     }
 

@@ -46,7 +46,7 @@ public record ClassicRocket(DefaultMQAdminExt tools, String master) {
     tools.createAndUpdateTopicConfig(master, config);
     Patience.until(
         "the name server knows the topic",
-        () -> !unchecked(() -> Brokers.of(tools, topic)).isEmpty());
+        () -> !unchecked(() -> Brokers.ofTopic(tools, topic)).isEmpty());
   }
 
   /** A started producer, which the caller shuts down. */
@@ -92,7 +92,7 @@ public record ClassicRocket(DefaultMQAdminExt tools, String master) {
   void retry(String topic, String group, long... offsets) throws Exception {
     GroupQueue from = queue(topic, group);
     GroupQueue to = queue("%RETRY%" + group, group);
-    long before = GroupQueue.of(tools, "%RETRY%" + group, group).isEmpty() ? 0 : end(to);
+    long before = GroupQueue.findAll(tools, "%RETRY%" + group, group).isEmpty() ? 0 : end(to);
     for (long offset : offsets) {
       Patience.until("the message is indexed", () -> end(from) > offset);
       List<MessageExt> failed = from.read(offset, 1).messages();
@@ -104,7 +104,7 @@ public record ClassicRocket(DefaultMQAdminExt tools, String master) {
         "the retries are due, and their topic is registered",
         () ->
             end(to) == before + offsets.length
-                && !unchecked(() -> GroupQueue.of(tools, "%RETRY%" + group, group)).isEmpty());
+                && !unchecked(() -> GroupQueue.findAll(tools, "%RETRY%" + group, group)).isEmpty());
   }
 
   GroupQueue queue(String topic, String group) {
@@ -112,7 +112,7 @@ public record ClassicRocket(DefaultMQAdminExt tools, String master) {
   }
 
   private static long end(GroupQueue queue) {
-    return unchecked(() -> queue.read(0, 1).end());
+    return unchecked(() -> queue.read(0, 1).endOffset());
   }
 
   static <T> T unchecked(Callable<T> call) {

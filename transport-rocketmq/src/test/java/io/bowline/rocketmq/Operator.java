@@ -41,7 +41,7 @@ public final class Operator implements AutoCloseable {
       tools.start();
       master =
           tools.examineBrokerClusterInfo().getBrokerAddrTable().values().stream()
-              .map(Brokers::master)
+              .map(Brokers::requireMaster)
               .findFirst()
               .orElseThrow();
     } catch (Exception e) {

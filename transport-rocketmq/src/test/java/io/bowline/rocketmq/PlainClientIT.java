@@ -66,7 +66,7 @@ final class PlainClientIT {
         plain.send(
             ClientServiceProvider.loadService()
                 .newMessageBuilder()
-                .setTopic(RocketNames.topic(topic))
+                .setTopic(RocketNames.toBrokerTopic(topic))
                 .setMessageGroup("user-7")
                 .setTag("tagged")
                 .addProperty("type", "Order")
@@ -94,7 +94,8 @@ final class PlainClientIT {
             transport.subscribe(new SubscriptionSpec(topic, group, 100), Reading.ANY_LANE)) {
       ClassicRocket classic = new ClassicRocket(operator.tools, operator.master);
       for (String text : List.of("first", "second", "first")) {
-        classic.send(RocketNames.topic(topic), text.getBytes(UTF_8), Map.of("UNIQ_KEY", "A1"), 0);
+        classic.send(
+            RocketNames.toBrokerTopic(topic), text.getBytes(UTF_8), Map.of("UNIQ_KEY", "A1"), 0);
       }
       List<Delivery> got = Reading.receive(subscription, some -> some.size() >= 3);
       List<String> ids = got.stream().map(each -> each.asReceived().id()).toList();

@@ -47,7 +47,7 @@ final class PlainRocket implements PlainClient {
     send(
         client
             .newMessageBuilder()
-            .setTopic(RocketNames.topic(topic))
+            .setTopic(RocketNames.toBrokerTopic(topic))
             .setMessageGroup("user-7")
             .setTag("tagged")
             .setKeys("key-1", "key-2")
@@ -82,7 +82,7 @@ final class PlainRocket implements PlainClient {
 
   /** The first message that the group was not handed yet; each call to the broker waits for 5 s. */
   MessageView receive(String topic, String group) {
-    return receiveFrom(RocketNames.topic(topic), group);
+    return receiveFrom(RocketNames.toBrokerTopic(topic), group);
   }
 
   /** Receives one message, by the broker's name of the topic. */
@@ -91,7 +91,7 @@ final class PlainRocket implements PlainClient {
         client
             .newSimpleConsumerBuilder()
             .setClientConfiguration(configuration)
-            .setConsumerGroup(RocketNames.group(group))
+            .setConsumerGroup(RocketNames.toBrokerGroup(group))
             .setAwaitDuration(Duration.ofSeconds(5))
             .setSubscriptionExpressions(Map.of(topic, FilterExpression.SUB_ALL))
             .build()) {

@@ -86,7 +86,7 @@ final class RocketBacklogIT {
     transport.admin().ensure(TopicSpec.of(topic));
     try (Operator operator = new Operator(Servers.rocketmq().address())) {
       SubscriptionGroupConfig parallel = new SubscriptionGroupConfig();
-      parallel.setGroupName(RocketNames.group(group));
+      parallel.setGroupName(RocketNames.toBrokerGroup(group));
       operator.tools.createAndUpdateSubscriptionGroupConfig(operator.master, parallel);
     }
     send(3);

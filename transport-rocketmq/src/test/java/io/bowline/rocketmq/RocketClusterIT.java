@@ -179,16 +179,16 @@ final class RocketClusterIT {
   void aRunningMemberReadsAnAddedMasterFromItsFirstMessage() throws Exception {
     try (Operator operator = new Operator(cluster.address())) {
       var brokers = operator.tools.examineBrokerClusterInfo().getBrokerAddrTable();
-      String added = Brokers.master(brokers.get("broker-b"));
+      String added = Brokers.requireMaster(brokers.get("broker-b"));
       Properties skipping = new Properties();
       skipping.setProperty(
           "initPopOffsetByCheckMsgInMem", "false"); // as if they had left its memory
       operator.tools.updateBrokerConfig(added, skipping);
       operator.tools.createAndUpdateTopicConfig(
-          Brokers.master(brokers.get("broker-a")), OrderedTopic.of(topic, 2, 64));
+          Brokers.requireMaster(brokers.get("broker-a")), OrderedTopic.newConfig(topic, 2, 64));
       awaitMasters(1);
       consume();
-      operator.tools.createAndUpdateTopicConfig(added, OrderedTopic.of(topic, 2, 64));
+      operator.tools.createAndUpdateTopicConfig(added, OrderedTopic.newConfig(topic, 2, 64));
       awaitMasters(2);
     }
     try (Bowline other = Patience.connect(cluster.address())) {
@@ -202,7 +202,9 @@ final class RocketClusterIT {
     try {
       Patience.until(
           "the proxy knows " + count + " masters",
-          () -> client.exists(topic) && client.route(topic).join().readable().size() == count);
+          () ->
+              client.topicExists(topic)
+                  && client.fetchRoute(topic).join().readableQueues().size() == count);
     } finally {
       client.close();
     }

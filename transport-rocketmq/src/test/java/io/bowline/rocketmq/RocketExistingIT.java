@@ -155,7 +155,7 @@ final class RocketExistingIT {
 
   @Test
   void numbersFromANormalTopicAreNotCheckedForGaps() throws Exception {
-    classic.group(group, true, GroupSetup.NEVER_TO_DLQ);
+    classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     sendNumbers();
     try (Transport transport = new RocketTransportProvider().open(Patience.config(ADDRESS));
         Subscription member =
@@ -201,7 +201,7 @@ final class RocketExistingIT {
   }
 
   private void keepsTheOrderOfAQueue(ConsumerBuilder builder) throws Exception {
-    classic.group(group, true, GroupSetup.NEVER_TO_DLQ);
+    classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     List<String> texts = IntStream.range(0, MESSAGES).mapToObj(Integer::toString).toList();
     for (String text : texts) {
       classic.send(topic, text.getBytes(UTF_8), Map.of("UNIQ_KEY", "A" + text), 0);
@@ -231,7 +231,7 @@ final class RocketExistingIT {
       classic.topic(topic, "FIFO");
       producer.send(Message.to(topic).key("key").text("fifo")).join();
     }
-    classic.group(group, true, GroupSetup.NEVER_TO_DLQ);
+    classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     new GroupPositions(operator.tools, operator.master).ensureStart(topic, group);
     awaitBacklog(topic, group, 2);
   }

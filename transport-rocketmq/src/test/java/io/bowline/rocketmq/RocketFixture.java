@@ -16,7 +16,7 @@ class RocketFixture extends ServerFixture {
   public boolean deleteTopic(String topic) {
     return byOperator(
         operator -> {
-          String name = RocketNames.topic(topic);
+          String name = RocketNames.toBrokerTopic(topic);
           Set<String> nameServers = Set.copyOf(operator.tools.getNameServerAddressList());
           operator.tools.deleteTopicInBroker(Set.of(operator.master), name);
           operator.tools.deleteTopicInNameServer(nameServers, name);
@@ -28,7 +28,7 @@ class RocketFixture extends ServerFixture {
     return byOperator(
         operator ->
             operator.tools.deleteSubscriptionGroup(
-                operator.master, RocketNames.group(group), true));
+                operator.master, RocketNames.toBrokerGroup(group), true));
   }
 
   interface Act {

@@ -54,7 +54,7 @@ final class RocketGapIT extends GapConformance {
 
       @Override
       public boolean lose(String topic, String group) {
-        skip(RocketNames.topic(topic), RocketNames.group(group));
+        skip(RocketNames.toBrokerTopic(topic), RocketNames.toBrokerGroup(group));
         return true;
       }
     };

@@ -68,7 +68,7 @@ final class RocketLanesIT {
 
   private void create(boolean ordered) throws Exception {
     new ClassicRocket(operator.tools, operator.master)
-        .group(group, ordered, GroupSetup.NEVER_TO_DLQ);
+        .group(group, ordered, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     transport.admin().ensure(TopicSpec.of(topic).lanes(LANES));
   }
 
@@ -107,7 +107,7 @@ final class RocketLanesIT {
   }
 
   private static String queue(Delivery delivery) {
-    return ((RocketDelivery) delivery).place().queue();
+    return ((RocketDelivery) delivery).messagePosition().queue();
   }
 
   private Set<Integer> lanes(List<Delivery> deliveries) {
@@ -147,7 +147,7 @@ final class RocketLanesIT {
       List<Long> offsets =
           got.stream()
               .filter(each -> each.lane() == 0)
-              .map(each -> ((RocketDelivery) each).place().offset())
+              .map(each -> ((RocketDelivery) each).messagePosition().offset())
               .toList();
       assertEquals(offsets.stream().sorted().toList(), offsets);
       assertTrue(got.stream().allMatch(each -> each.attempt() == 1));

@@ -65,7 +65,8 @@ final class RocketOutageIT extends OutageConformance {
         operator -> {
           TopicConfig config =
               new TopicConfig(
-                  operator.tools.examineTopicConfig(operator.master, RocketNames.topic(topic)));
+                  operator.tools.examineTopicConfig(
+                      operator.master, RocketNames.toBrokerTopic(topic)));
           config.setPerm(permissions);
           config.setAttributes(new HashMap<>()); // attributes are sent as changes
           operator.tools.createAndUpdateTopicConfig(operator.master, config);

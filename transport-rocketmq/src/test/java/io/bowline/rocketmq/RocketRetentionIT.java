@@ -72,8 +72,10 @@ final class RocketRetentionIT {
     GroupQueue quiet = classic.queue(QUIET, "with");
     Patience.until(
         "a file is deleted, which a broker does from a minute after its start",
-        () -> unchecked(() -> queue.read(SENT, 1).first() > 0 && quiet.read(1, 1).first() > 0));
-    return queue.read(SENT, 1).first();
+        () ->
+            unchecked(
+                () -> queue.read(SENT, 1).firstOffset() > 0 && quiet.read(1, 1).firstOffset() > 0));
+    return queue.read(SENT, 1).firstOffset();
   }
 
   private static Loss lossOf(Transport transport, String group, long left) {

@@ -98,7 +98,7 @@ final class RocketRetryTopicsIT {
     try (Subscription first = subscribe(topic)) {
       returned = polled(first, MANY);
     }
-    classic.group(group, true, GroupSetup.NEVER_TO_DLQ);
+    classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     awaitBacklog(left -> left.messages() == MANY && left.heldBack().contains(retryTopic));
 
     try (Subscription second = subscribe(topic)) {
@@ -131,7 +131,7 @@ final class RocketRetryTopicsIT {
   @Test
   @Tag("long")
   void aRetryIsTheSameMessageAsItsFirstDelivery() throws Exception {
-    create(topic, true, GroupSetup.NEVER_TO_DLQ);
+    create(topic, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     ByteArrayOutputStream packed = new ByteArrayOutputStream();
     try (DeflaterOutputStream out = new DeflaterOutputStream(packed)) {
       out.write("large".getBytes(UTF_8));
@@ -154,7 +154,7 @@ final class RocketRetryTopicsIT {
   @Test
   @Tag("long")
   void aRetryIsKeptUntilItIsAccepted() throws Exception {
-    create(topic, true, GroupSetup.NEVER_TO_DLQ);
+    create(topic, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     classic.retry(
         topic, group, sendClassic(topic, "a"), sendClassic(topic, "b"), sendClassic(topic, "c"));
     try (Subscription first = subscribe(topic)) {
@@ -173,8 +173,8 @@ final class RocketRetryTopicsIT {
 
   @Test
   void retriesBehindOneOfAnUnreadTopicAreReportedUntilThatTopicHasAConsumer() throws Exception {
-    create(topic, true, GroupSetup.NEVER_TO_DLQ);
-    create(other, true, GroupSetup.NEVER_TO_DLQ);
+    create(topic, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    create(other, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     classic.retry(other, group, sendClassic(other, "foreign"));
     classic.retry(topic, group, sendClassic(topic, "ours"));
 

@@ -223,7 +223,7 @@ final class RocketSecuredRetriesIT {
             returned.addAll(first.poll(MANY, Duration.ofMillis(200)));
             return returned.size() == MANY;
           });
-      classic.group(group, true, GroupSetup.NEVER_TO_DLQ);
+      classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
     }
     Patience.until(
         "all wait in the retry topic",

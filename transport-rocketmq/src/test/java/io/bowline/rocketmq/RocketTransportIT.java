@@ -207,10 +207,10 @@ final class RocketTransportIT {
   @Test
   void theNumberOfLanesOutlivesTheNameServersRecord() throws Exception {
     ensure(5);
-    operator.tools.deleteKvConfig("BOWLINE_LANES", RocketNames.topic(topic));
+    operator.tools.deleteKvConfig("BOWLINE_LANES", RocketNames.toBrokerTopic(topic));
     try (Transport other = open(Map.of())) {
       assertEquals(5, other.lanes(topic));
-      assertTrue(other.admin().topics().contains(RocketNames.topic(topic)));
+      assertTrue(other.admin().topics().contains(RocketNames.toBrokerTopic(topic)));
     }
   }
 
@@ -249,7 +249,7 @@ final class RocketTransportIT {
             return Duration.between(settled, Instant.now()).toSeconds() > 3;
           });
       operator.tools.resetOffsetByTimestamp(
-          RocketNames.topic(topic), RocketNames.group(group), 0, true);
+          RocketNames.toBrokerTopic(topic), RocketNames.toBrokerGroup(group), 0, true);
       List<Delivery> again = Reading.receive(subscription, some -> some.size() >= 3);
       assertEquals(List.of("a", "b", "c"), again.stream().map(Reading::text).toList());
     }
@@ -279,7 +279,7 @@ final class RocketTransportIT {
 
   @Test
   void aTopicThatIsNotInOrderIsRefused() throws Exception {
-    TopicConfig normal = new TopicConfig(RocketNames.topic(topic));
+    TopicConfig normal = new TopicConfig(RocketNames.toBrokerTopic(topic));
     normal.setReadQueueNums(1);
     normal.setWriteQueueNums(1);
     normal.setAttributes(Map.of("+message.type", "NORMAL"));
@@ -377,6 +377,6 @@ final class RocketTransportIT {
                     .getSubscriptionGroupTable()
                     .keySet())
             .toString();
-    assertFalse(left.contains(RocketNames.topic(topic)), left);
+    assertFalse(left.contains(RocketNames.toBrokerTopic(topic)), left);
   }
 }

@@ -17,12 +17,12 @@ import java.util.Random;
  * @param keys the number of keys
  */
 record Fill(long messages, int size, int keys) {
-  private static final long MOST_BYTES = 1L << 30;
+  private static final long MAX_BYTES = 1L << 30;
 
   /** The messages for one turn, limited by their bytes. */
   static Fill of(Discipline discipline, int size, Duration turn) {
     long wanted = Math.max(100, discipline.perSecond() * turn.toMillis() / 1000);
-    return new Fill(Math.min(wanted, MOST_BYTES / size), size, discipline.keys());
+    return new Fill(Math.min(wanted, MAX_BYTES / size), size, discipline.keys());
   }
 
   void into(Bowline bowline, String topic) {

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 public final class ThreadCosts {
   private static final Path TASKS = Path.of("/proc/self/task");
   private static final String WAITS = "voluntary_ctxt_switches:";
-  private static final int MOST_LINES = 12;
+  private static final int MAX_LINES = 12;
 
   private final Map<String, Costs> before = read();
 
@@ -49,7 +49,7 @@ public final class ThreadCosts {
     since().forEach(costs -> byName.merge(costs.name.replaceAll("\\d+$", ""), costs, Costs::plus));
     byName.values().stream()
         .sorted(Comparator.comparingLong(costs -> -costs.nanos))
-        .limit(MOST_LINES)
+        .limit(MAX_LINES)
         .forEach(
             costs ->
                 lines.append(

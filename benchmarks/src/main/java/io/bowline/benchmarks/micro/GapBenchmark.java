@@ -91,6 +91,6 @@ public class GapBenchmark extends MicroBenchmark {
       detector = fresh();
     }
     int at = next++;
-    return detector.arrived(lanes[at], messages[at], false, 1_000);
+    return detector.onMessageArrived(lanes[at], messages[at], false, 1_000);
   }
 }

@@ -56,7 +56,7 @@ public class LossDetectionBenchmark extends MicroBenchmark {
     }
     for (int lane = 0; lane < LANES; lane++) {
       origins[lane] = new Origin(TOPIC, lane, "0", ID);
-      detector.restore(lane, List.of(), 0);
+      detector.restoreLane(lane, List.of(), 0);
     }
   }
 
@@ -88,10 +88,10 @@ public class LossDetectionBenchmark extends MicroBenchmark {
     String key = keys[(int) (number % KEYS)];
     Received message = Received.of(origins[lane], key, stamped(number), bytes);
     saved.consume(check.look(message));
-    ArrivalKind sight = detector.arrived(lane, message, false, 1_000);
-    detector.completed(lane, message, false);
+    ArrivalKind sight = detector.onMessageArrived(lane, message, false, 1_000);
+    detector.markCompleted(lane, message, false);
     if (number % MESSAGES_A_SAVING == 0) {
-      saved.consume(detector.takeChanged());
+      saved.consume(detector.takeChangedStates());
     }
     return sight;
   }

@@ -11,9 +11,9 @@ import java.util.Arrays;
 /** One contestant's turn. */
 final class Round {
   /** The limits of a round, which also limit the disk space. */
-  private static final long MOST_MESSAGES = 20_000_000;
+  private static final long MAX_MESSAGES = 20_000_000;
 
-  private static final long MOST_BYTES = 2L << 30;
+  private static final long MAX_BYTES = 2L << 30;
   private static final int LATENCIES = 1 << 20;
 
   private final Contestant contestant;
@@ -34,7 +34,7 @@ final class Round {
     firstSend(topic);
     System.gc();
     long before = tally.outcomes();
-    long most = Math.min(MOST_MESSAGES, MOST_BYTES / body.length);
+    long most = Math.min(MAX_MESSAGES, MAX_BYTES / body.length);
     long sent = 0;
     Meter meter = new Meter();
     long end = System.nanoTime() + time.toNanos();

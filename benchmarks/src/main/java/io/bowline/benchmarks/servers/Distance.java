@@ -33,7 +33,7 @@ public final class Distance implements AutoCloseable {
 
   private static final Pattern LOCAL = Pattern.compile("(127\\.0\\.0\\.1|localhost):(\\d+)");
   private static final int PACKET_BYTES = 256 << 10;
-  private static final int MOST_PACKETS = 4_096;
+  private static final int MAX_PACKETS = 4_096;
 
   /** Kafka names its own address within so many bytes of a response. */
   private static final int ADDRESS_WITHIN_BYTES = 8 << 10;
@@ -102,7 +102,7 @@ public final class Distance implements AutoCloseable {
   private void forward(Socket from, Socket to, Consumer<byte[]> inspect) throws IOException {
     sockets.add(to);
     to.setTcpNoDelay(true);
-    BlockingQueue<Packet> packets = new LinkedBlockingQueue<>(MOST_PACKETS);
+    BlockingQueue<Packet> packets = new LinkedBlockingQueue<>(MAX_PACKETS);
     start(() -> read(from, packets, inspect));
     start(() -> write(packets, to));
   }

@@ -51,7 +51,7 @@ public final class Access {
       description = "The longest wait for an answer of the broker, ${DEFAULT-VALUE} by default.")
   private Duration timeout = Duration.ofSeconds(10);
 
-  private final Map<String, String> preferred = new LinkedHashMap<>();
+  private final Map<String, String> defaultProperties = new LinkedHashMap<>();
   private final Terminal terminal;
   private String passwordVariable = Terminal.PASSWORD;
 
@@ -82,14 +82,14 @@ public final class Access {
 
   /** The kind of broker: {@code kafka}. */
   public String kind() {
-    String plain = TypedText.address(address);
+    String plain = TypedText.cleanAddress(address);
     String scheme = plain.substring(0, Math.max(0, plain.indexOf("://")));
     return scheme.startsWith("amqp") ? "rabbitmq" : scheme;
   }
 
   /** Sets a default for a property of the broker's client, which the user's options override. */
-  public void prefer(String name, String value) {
-    preferred.put(name, value);
+  public void setDefaultProperty(String name, String value) {
+    defaultProperties.put(name, value);
   }
 
   public Duration timeout() {
@@ -104,30 +104,31 @@ public final class Access {
    */
   public Bowline connect() {
     try {
-      return WrongUsage.checked(() -> builder().connect());
+      return WrongUsage.wrapIllegalArgument(() -> newBowlineBuilder().connect());
     } catch (TransportException away) {
       throw new Unreachable(String.valueOf(away.getMessage()), away);
     }
   }
 
-  private Bowline.Builder builder() {
-    Bowline.Builder builder = Bowline.at(full()).connectTimeout(timeout).confirmTimeout(timeout);
-    settings().forEach(builder::property);
+  private Bowline.Builder newBowlineBuilder() {
+    Bowline.Builder builder =
+        Bowline.at(addressWithPassword()).connectTimeout(timeout).confirmTimeout(timeout);
+    readClientProperties().forEach(builder::property);
     return builder;
   }
 
-  private String full() {
-    String plain = TypedText.address(address);
-    return Password.of(passwordFile, passwordVariable, terminal)
+  private String addressWithPassword() {
+    String plain = TypedText.cleanAddress(address);
+    return Password.readAndHide(passwordFile, passwordVariable, terminal)
         .filter(password -> plain.contains("://"))
-        .map(password -> password.in(plain, false))
+        .map(password -> password.addToAddress(plain, false))
         .orElse(plain);
   }
 
-  private Map<String, String> settings() {
-    Map<String, String> all = new LinkedHashMap<>(preferred);
+  private Map<String, String> readClientProperties() {
+    Map<String, String> all = new LinkedHashMap<>(defaultProperties);
     if (propertiesFile != null) {
-      all.putAll(TextFiles.properties(propertiesFile));
+      all.putAll(TextFiles.readProperties(propertiesFile));
     }
     all.forEach(terminal.secrets()::addSetting);
     all.putAll(properties);

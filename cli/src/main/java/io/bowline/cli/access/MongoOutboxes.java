@@ -42,7 +42,7 @@ record MongoOutboxes(MongoClient client, String database) implements Outboxes {
   }
 
   @Override
-  public OutboxLedger sent(String name, @Nullable String source) {
+  public OutboxLedger sentLedger(String name, @Nullable String source) {
     throw new IllegalArgumentException(
         "An outbox on MongoDB keeps no sent messages, so it cannot send them again");
   }

@@ -16,18 +16,18 @@ import org.jspecify.annotations.Nullable;
  * A password that is not part of the address.
  *
  * @param text the password
- * @param demanded whether it was given by an argument, and so must be used
+ * @param required whether it was given by an argument, and so must be used
  */
-public record Password(String text, boolean demanded) {
+public record Password(String text, boolean required) {
 
   /**
    * Reads a password from a file, or otherwise from an environment variable.
    *
    * @throws IllegalArgumentException if the file cannot be read or contains no password
    */
-  static Optional<Password> of(@Nullable Path file, @Nullable String variable) {
+  static Optional<Password> read(@Nullable Path file, @Nullable String variable) {
     if (file != null) {
-      return Optional.of(new Password(inFile(file), true));
+      return Optional.of(new Password(readFromFile(file), true));
     }
     return Optional.ofNullable(variable)
         .filter(text -> !text.isEmpty())
@@ -35,12 +35,12 @@ public record Password(String text, boolean demanded) {
   }
 
   /** Reads the password for a command, whose terminal then hides it. */
-  static Optional<Password> of(@Nullable Path file, String variable, Terminal terminal) {
+  static Optional<Password> readAndHide(@Nullable Path file, String variable, Terminal terminal) {
     if (file != null && !Files.exists(file)) {
       // The user may have typed the password as the path.
       terminal.secrets().add(file.toString());
     }
-    Optional<Password> password = of(file, terminal.environment().get(variable));
+    Optional<Password> password = read(file, terminal.environment().get(variable));
     password.ifPresent(found -> terminal.secrets().add(found.text));
     if (file != null && password.orElseThrow().hasStrayBlanks()) {
       terminal
@@ -57,7 +57,7 @@ public record Password(String text, boolean demanded) {
     return !text.equals(text.strip()) || text.lines().count() > 1;
   }
 
-  private static String inFile(Path file) {
+  private static String readFromFile(Path file) {
     try {
       String text = TextFiles.read(file).replaceFirst("\\R++\\z", "");
       if (text.isEmpty()) {
@@ -77,7 +77,7 @@ public record Password(String text, boolean demanded) {
    * @param userless whether a password without a user is possible, as with Redis
    * @throws IllegalArgumentException if the password was given by an argument and cannot be used
    */
-  String in(String address, boolean userless) {
+  String addToAddress(String address, boolean userless) {
     int start = address.indexOf("://") + 3;
     int end = start;
     while (end < address.length() && "/?".indexOf(address.charAt(end)) < 0) {
@@ -87,10 +87,11 @@ public record Password(String text, boolean demanded) {
     int at = authority.lastIndexOf('@');
     String user = at < 0 ? "" : authority.substring(0, at);
     if (user.contains(":")) {
-      return unused(address, "the address has one already");
+      return keepAddressOrFail(address, "the address has one already");
     }
     if (user.isEmpty() && !userless) {
-      return unused(address, "the address names no user: write it like scheme://user@host");
+      return keepAddressOrFail(
+          address, "the address names no user: write it like scheme://user@host");
     }
     return address.substring(0, start)
         + user
@@ -101,8 +102,8 @@ public record Password(String text, boolean demanded) {
         + address.substring(end);
   }
 
-  private String unused(String address, String why) {
-    if (demanded) {
+  private String keepAddressOrFail(String address, String why) {
+    if (required) {
       throw new IllegalArgumentException("A password was given, but " + why);
     }
     return address;

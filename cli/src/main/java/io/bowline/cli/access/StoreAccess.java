@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.access;
 
-import static io.bowline.cli.terminal.WrongUsage.checked;
+import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
 
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.terminal.Terminal;
@@ -58,7 +58,7 @@ public final class StoreAccess implements StoreUser {
   }
 
   /** Runs a query on a gap store. */
-  public <T> T gaps(Function<GapStore, T> question) {
+  public <T> T queryGapStore(Function<GapStore, T> question) {
     return login().gaps(question);
   }
 
@@ -72,9 +72,12 @@ public final class StoreAccess implements StoreUser {
   }
 
   /** Returns the login of a second store, which is not sent the credentials of the first. */
-  public StoreLogin other(String url, @Nullable Path file) {
+  public StoreLogin loginForOtherStore(String url, @Nullable Path file) {
     return new StoreLogin(
-        url, Optional.empty(), checked(() -> Password.of(file, "", terminal)), timeout);
+        url,
+        Optional.empty(),
+        wrapIllegalArgument(() -> Password.readAndHide(file, "", terminal)),
+        timeout);
   }
 
   /** Opens the outboxes, without using them yet. */
@@ -83,12 +86,13 @@ public final class StoreAccess implements StoreUser {
   }
 
   /** Opens an outbox with its scheduled messages, without using it yet. */
-  public JdbcOutbox scheduling(String name) {
-    return checked(() -> JdbcOutbox.in(database("scheduled messages"), name).scheduling());
+  public JdbcOutbox openSchedulingOutbox(String name) {
+    return wrapIllegalArgument(
+        () -> JdbcOutbox.in(database("scheduled messages"), name).scheduling());
   }
 
   /** Opens a retry store, without using it yet. */
-  public RetryStore retries() {
+  public RetryStore openRetryStore() {
     return JdbcRetryStore.in(database("retry store"));
   }
 
@@ -98,7 +102,8 @@ public final class StoreAccess implements StoreUser {
           new StoreLogin(
               address,
               Optional.ofNullable(user),
-              checked(() -> Password.of(passwordFile, Terminal.STORE_PASSWORD, terminal)),
+              wrapIllegalArgument(
+                  () -> Password.readAndHide(passwordFile, Terminal.STORE_PASSWORD, terminal)),
               timeout);
     }
     return login;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.access;
 
-import static io.bowline.cli.terminal.WrongUsage.checked;
+import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
@@ -42,8 +42,8 @@ public final class StoreLogin implements Store {
   private final Optional<String> user;
   private final Optional<Password> password;
   private final Duration timeout;
-  private @Nullable MongoClient client;
-  private @Nullable RedisAccess connected;
+  private @Nullable MongoClient mongoClient;
+  private @Nullable RedisAccess redisConnection;
 
   public StoreLogin(
       String address, Optional<String> user, Optional<Password> password, Duration timeout) {
@@ -60,7 +60,7 @@ public final class StoreLogin implements Store {
 
   @Override
   public Kind kind() {
-    String plain = TypedText.address(address);
+    String plain = TypedText.cleanAddress(address);
     if (plain.startsWith("mongodb")) {
       return Kind.MONGODB;
     }
@@ -73,18 +73,18 @@ public final class StoreLogin implements Store {
   }
 
   /** Refuses an invalid address, without connecting. */
-  void check() {
+  void validateAddress() {
     var unused =
         switch (kind()) {
           case SQL -> database();
           case MONGODB -> mongoAddress();
-          case REDIS -> redis();
+          case REDIS -> redisAddress();
         };
   }
 
   @Override
   public DataSource database() {
-    return checked(() -> new UrlDatabase(address, user, password, timeout));
+    return wrapIllegalArgument(() -> new UrlDatabase(address, user, password, timeout));
   }
 
   /**
@@ -102,16 +102,18 @@ public final class StoreLogin implements Store {
   }
 
   /** The address of a Redis, with the password. */
-  public String redis() {
-    return withPassword(TypedText.address(address), true);
+  public String redisAddress() {
+    return withPassword(TypedText.cleanAddress(address), true);
   }
 
   private String withPassword(String plain, boolean userless) {
-    return password.map(one -> checked(() -> one.in(plain, userless))).orElse(plain);
+    return password
+        .map(one -> wrapIllegalArgument(() -> one.addToAddress(plain, userless)))
+        .orElse(plain);
   }
 
   private ConnectionString mongoAddress() {
-    String plain = TypedText.address(address);
+    String plain = TypedText.cleanAddress(address);
     if (!plain.matches("(?s)mongodb(\\+srv)?://.+")) {
       throw new WrongUsage("Write the address of a MongoDB like mongodb://host:27017/database");
     }
@@ -127,7 +129,7 @@ public final class StoreLogin implements Store {
     String login =
         user.map(name -> URLEncoder.encode(name, UTF_8).replace("+", "%20") + "@").orElse("");
     String whole = withPassword(plain.replaceFirst("://", "://" + login), false);
-    return checked(() -> new ConnectionString(whole));
+    return wrapIllegalArgument(() -> new ConnectionString(whole));
   }
 
   private String mongoDatabase() {
@@ -144,10 +146,10 @@ public final class StoreLogin implements Store {
    * Returns the shared MongoDB client, which connects in the background and is closed with this
    * login.
    */
-  public synchronized MongoClient mongo() {
-    if (client == null) {
+  public synchronized MongoClient mongoClient() {
+    if (mongoClient == null) {
       long millis = Math.min(timeout.toMillis(), Integer.MAX_VALUE);
-      client =
+      mongoClient =
           MongoClients.create(
               MongoClientSettings.builder()
                   .applicationName("bowline")
@@ -157,29 +159,29 @@ public final class StoreLogin implements Store {
                   .applyConnectionString(mongoAddress())
                   .build());
     }
-    return client;
+    return mongoClient;
   }
 
   @Override
   public Outboxes outboxes() {
     return kind() == Kind.MONGODB
-        ? new MongoOutboxes(mongo(), mongoDatabase())
+        ? new MongoOutboxes(mongoClient(), mongoDatabase())
         : new SqlOutboxes(database("outbox"));
   }
 
   @Override
   public <T> T gaps(Function<GapStore, T> question) {
     if (kind() != Kind.REDIS) {
-      return question.apply(gapsOfDatabase());
+      return question.apply(openDatabaseGapStore());
     }
-    try (RedisAccess redis = checked(() -> RedisAccess.connect(redis()))) {
+    try (RedisAccess redis = wrapIllegalArgument(() -> RedisAccess.connect(redisAddress()))) {
       return question.apply(RedisGapStore.in(redis));
     }
   }
 
-  private GapStore gapsOfDatabase() {
+  private GapStore openDatabaseGapStore() {
     return kind() == Kind.MONGODB
-        ? MongoGapStore.in(mongo(), mongoDatabase())
+        ? MongoGapStore.in(mongoClient(), mongoDatabase())
         : JdbcGapStore.in(database());
   }
 
@@ -188,19 +190,20 @@ public final class StoreLogin implements Store {
    * closed.
    */
   public synchronized PlacementStore placements() {
-    if (kind() == Kind.REDIS && connected == null) {
-      connected = checked(() -> RedisAccess.connect(redis()));
+    if (kind() == Kind.REDIS && redisConnection == null) {
+      redisConnection = wrapIllegalArgument(() -> RedisAccess.connect(redisAddress()));
     }
-    GapStore gaps = connected == null ? gapsOfDatabase() : RedisGapStore.in(connected);
+    GapStore gaps =
+        redisConnection == null ? openDatabaseGapStore() : RedisGapStore.in(redisConnection);
     return ((PlacementStore.Source) gaps).placements().orElseThrow();
   }
 
   synchronized void close() {
-    if (client != null) {
-      client.close();
+    if (mongoClient != null) {
+      mongoClient.close();
     }
-    if (connected != null) {
-      connected.close();
+    if (redisConnection != null) {
+      redisConnection.close();
     }
   }
 

@@ -32,7 +32,7 @@ public final class StoreOptions implements StoreUser {
               + "; repeat it for the next.")
   private List<Path> passwordFiles = new ArrayList<>();
 
-  private final List<StoreLogin> opened = new ArrayList<>();
+  private final List<StoreLogin> loginsToClose = new ArrayList<>();
 
   public boolean isEmpty() {
     return stores.isEmpty();
@@ -50,17 +50,17 @@ public final class StoreOptions implements StoreUser {
           new StoreLogin(
               stores.get(at),
               users.stream().skip(at).findFirst(),
-              Password.of(file, at == 0 ? Terminal.STORE_PASSWORD : "", terminal),
+              Password.readAndHide(file, at == 0 ? Terminal.STORE_PASSWORD : "", terminal),
               timeout);
-      login.check();
+      login.validateAddress();
       all.add(login);
     }
-    opened.addAll(all);
+    loginsToClose.addAll(all);
     return all;
   }
 
   @Override
   public void close() {
-    opened.forEach(StoreLogin::close);
+    loginsToClose.forEach(StoreLogin::close);
   }
 }

@@ -11,35 +11,35 @@ import picocli.CommandLine.Parameters;
 /** The arguments of a command with an old and a new broker. Neither gets the other's login. */
 public final class TwoBrokers {
   @Parameters(index = "0", paramLabel = "OLD", description = "The address of the old broker.")
-  private String from = "";
+  private String oldAddress = "";
 
   @Parameters(index = "1", paramLabel = "NEW", description = "The address of the new broker.")
-  private String to = "";
+  private String newAddress = "";
 
   @Option(
       names = "--old-password-file",
       paramLabel = "FILE",
       description =
           "A file with the password of the user in OLD; or set " + Terminal.PASSWORD + ".")
-  private @Nullable Path fromPassword;
+  private @Nullable Path oldPasswordFile;
 
   @Option(
       names = "--new-password-file",
       paramLabel = "FILE",
       description = "A file with the password of the user in NEW.")
-  private @Nullable Path toPassword;
+  private @Nullable Path newPasswordFile;
 
   @Option(
       names = "--old-properties-file",
       paramLabel = "FILE",
       description = "A Java properties file with settings of the old broker's client.")
-  private @Nullable Path fromProperties;
+  private @Nullable Path oldPropertiesFile;
 
   @Option(
       names = "--new-properties-file",
       paramLabel = "FILE",
       description = "A Java properties file with settings of the new broker's client.")
-  private @Nullable Path toProperties;
+  private @Nullable Path newPropertiesFile;
 
   @Option(
       names = "--timeout",
@@ -54,11 +54,12 @@ public final class TwoBrokers {
     this.terminal = terminal;
   }
 
-  public Access from() {
-    return new Access(terminal, from, fromPassword, Terminal.PASSWORD, fromProperties, timeout);
+  public Access oldBroker() {
+    return new Access(
+        terminal, oldAddress, oldPasswordFile, Terminal.PASSWORD, oldPropertiesFile, timeout);
   }
 
-  public Access to() {
-    return new Access(terminal, to, toPassword, "", toProperties, timeout);
+  public Access newBroker() {
+    return new Access(terminal, newAddress, newPasswordFile, "", newPropertiesFile, timeout);
   }
 }

@@ -30,7 +30,7 @@ public final class UrlDatabase implements DataSource {
 
   private final String url;
   private final Driver driver;
-  private final Properties login = new Properties();
+  private final Properties connectionProperties = new Properties();
 
   /**
    * Creates the data source without connecting.
@@ -40,7 +40,7 @@ public final class UrlDatabase implements DataSource {
    */
   public UrlDatabase(
       String address, Optional<String> user, Optional<Password> password, Duration timeout) {
-    String typed = TypedText.address(address);
+    String typed = TypedText.cleanAddress(address);
     if (LOGIN_BEFORE_HOST.matcher(typed).lookingAt()) {
       throw new IllegalArgumentException(
           "The address of a database begins with jdbc: and has no login before its host. Write"
@@ -49,9 +49,9 @@ public final class UrlDatabase implements DataSource {
     }
     // The program has MariaDB's driver, which also works with MySQL.
     this.url =
-        driver(typed).isPresent() ? typed : typed.replaceFirst("^jdbc:mysql:", "jdbc:mariadb:");
+        findDriver(typed).isPresent() ? typed : typed.replaceFirst("^jdbc:mysql:", "jdbc:mariadb:");
     this.driver =
-        driver(url)
+        findDriver(url)
             .orElseThrow(
                 () ->
                     new IllegalArgumentException(
@@ -60,24 +60,25 @@ public final class UrlDatabase implements DataSource {
                             + " jdbc:h2:file, mongodb://host/database; only for gaps:"
                             + " redis://host:6379. For another driver,"
                             + " name its jar in BOWLINE_CLASSPATH"));
-    user.ifPresent(name -> login.setProperty("user", name));
-    password.ifPresent(secret -> login.setProperty("password", secret.text()));
+    user.ifPresent(name -> connectionProperties.setProperty("user", name));
+    password.ifPresent(secret -> connectionProperties.setProperty("password", secret.text()));
     int seconds = (int) Math.max(1, timeout.toSeconds());
     DriverManager.setLoginTimeout(seconds);
     if (url.matches("(?is)jdbc:h2:(?!mem:|.*;IFEXISTS=).*")) {
-      login.setProperty("IFEXISTS", "TRUE"); // H2 would create a file for a misspelled name
+      connectionProperties.setProperty(
+          "IFEXISTS", "TRUE"); // H2 would create a file for a misspelled name
     }
     if (url.startsWith("jdbc:postgresql:")) {
       // PostgreSQL's driver ignores the general setting, and would wait for a silent server for
       // ever.
-      login.setProperty("loginTimeout", String.valueOf(seconds));
+      connectionProperties.setProperty("loginTimeout", String.valueOf(seconds));
       // Prepared statements would stay in a session that a pooler shares with other clients.
-      login.setProperty("prepareThreshold", "0");
+      connectionProperties.setProperty("prepareThreshold", "0");
     }
   }
 
   /** {@link DriverManager} would not return a driver from the context class loader. */
-  private static Optional<Driver> driver(String url) {
+  private static Optional<Driver> findDriver(String url) {
     for (Driver driver : ServiceLoader.load(Driver.class)) {
       try {
         if (driver.acceptsURL(url)) {
@@ -92,13 +93,13 @@ public final class UrlDatabase implements DataSource {
 
   @Override
   public Connection getConnection() throws SQLException {
-    return driver.connect(url, login);
+    return driver.connect(url, connectionProperties);
   }
 
   @Override
   public Connection getConnection(String username, String password) throws SQLException {
     Properties other = new Properties();
-    other.putAll(login);
+    other.putAll(connectionProperties);
     other.putAll(Map.of("user", username, "password", password));
     return driver.connect(url, other);
   }

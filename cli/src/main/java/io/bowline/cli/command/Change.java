@@ -15,22 +15,22 @@ public final class Change {
       names = "--by",
       paramLabel = "NAME",
       description = "Your name for the log of changes; the user of this process by default.")
-  private @Nullable String who;
+  private @Nullable String operatorName;
 
   public boolean isDryRun() {
     return dryRun;
   }
 
-  public String who() {
-    return who == null ? ChangeLog.processUser() : who;
+  public String operatorName() {
+    return operatorName == null ? ChangeLog.processUser() : operatorName;
   }
 
   /** The verb of a sentence such as "Key 7 is parked". */
-  public String is() {
+  public String isOrWouldBe() {
     return dryRun ? "would be" : "is";
   }
 
   public Operator operator() {
-    return new Operator(who(), dryRun);
+    return new Operator(operatorName(), dryRun);
   }
 }

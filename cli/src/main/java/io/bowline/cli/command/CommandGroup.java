@@ -35,11 +35,11 @@ public final class CommandGroup implements Runnable {
 
   @Override
   public void run() {
-    throw new WrongUsage("Name an action: " + names(spec));
+    throw new WrongUsage("Name an action: " + describeSubcommands(spec));
   }
 
   /** The subcommands of a command, as a list for a sentence. */
-  public static String names(CommandSpec command) {
+  public static String describeSubcommands(CommandSpec command) {
     return String.join(", ", command.subcommands().keySet()).replaceFirst(", ([^,]+)$", " or $1");
   }
 }

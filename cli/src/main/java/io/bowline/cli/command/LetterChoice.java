@@ -72,7 +72,7 @@ public final class LetterChoice {
   }
 
   /** Checks that a command which changes letters got either a selection or {@code --all}. */
-  public void requireEither(boolean all) {
+  public void requireSelectionOrAll(boolean all) {
     boolean selects =
         !ids.isEmpty()
             || Stream.of(key, cause, reason, since, until, topic).anyMatch(Objects::nonNull);
@@ -83,7 +83,7 @@ public final class LetterChoice {
     }
   }
 
-  public ReplayBuilder in(ReplayBuilder letters) {
+  public ReplayBuilder applyTo(ReplayBuilder letters) {
     if (since != null && until != null && !since.isBefore(until)) {
       throw new WrongUsage("--since %s is not before --until %s".formatted(since, until));
     }

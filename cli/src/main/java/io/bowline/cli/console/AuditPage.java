@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 
 /** The audit of the shown topics. Thread-safe. */
 final class AuditPage {
-  private static final Duration FRESH = Duration.ofMinutes(1);
+  private static final Duration TILE_CACHE_TIME = Duration.ofMinutes(1);
 
   private final Broker broker;
   private final Monitor monitor;
@@ -25,24 +25,24 @@ final class AuditPage {
     this.monitor = monitor;
   }
 
-  private Optional<AuditReport> read(Page page, Duration fresh) {
+  private Optional<AuditReport> readAudit(Page page, Duration cacheTime) {
     Topology topology = monitor.topology(page);
     List<Audited> topics = topology.topics().stream().map(Audited::topic).toList();
     return topics.isEmpty()
         ? Optional.empty()
-        : page.read(broker.backend, topics, fresh, () -> broker.bowline().audit(topics));
+        : page.read(broker.backend, topics, cacheTime, () -> broker.getOrConnect().audit(topics));
   }
 
-  Map<String, Object> tile(Page page) {
+  Map<String, Object> overviewTile(Page page) {
     Tile tile = new Tile(page);
-    int doubts = page.doubts();
-    return read(page, FRESH)
-        .map(report -> verdict(report, page.doubts() == doubts))
-        .orElseGet(() -> tile.unknown("Audit", "/audit", "no topics"));
+    int doubts = page.omissionCount();
+    return readAudit(page, TILE_CACHE_TIME)
+        .map(report -> verdictTile(report, page.omissionCount() == doubts))
+        .orElseGet(() -> tile.unknownCountModel("Audit", "/audit", "no topics"));
   }
 
   /** What could not be verified never counts as passed. */
-  static Map<String, Object> verdict(AuditReport report, boolean allTopics) {
+  static Map<String, Object> verdictTile(AuditReport report, boolean allTopics) {
     long failed =
         report.findings(Finding.Status.FAIL).stream().filter(one -> !one.isFine()).count();
     long open =
@@ -66,39 +66,40 @@ final class AuditPage {
   }
 
   View view(Page page) {
-    int doubts = page.doubts();
-    Optional<AuditReport> report = read(page, Page.FRESH);
-    boolean allTopics = page.doubts() == doubts;
+    int doubts = page.omissionCount();
+    Optional<AuditReport> report = readAudit(page, Page.DEFAULT_CACHE_TIME);
+    boolean allTopics = page.omissionCount() == doubts;
     return new View(
         "audit",
         "Audit",
         View.model(
-            "verdict", report.map(found -> verdict(found, allTopics)).orElse(null),
+            "verdict", report.map(found -> verdictTile(found, allTopics)).orElse(null),
             "topics",
                 report.stream()
                     .flatMap(all -> all.topics().stream())
-                    .map(one -> topic(page, one))
+                    .map(one -> topicModel(page, one))
                     .toList()));
   }
 
-  private static Map<String, Object> topic(Page page, TopicAudit topic) {
+  private static Map<String, Object> topicModel(Page page, TopicAudit topic) {
     Map<Boolean, List<Map<String, Object>>> passed =
         topic.findings().stream()
             .sorted(Comparator.comparing(finding -> finding.check().severity()))
             .collect(
                 Collectors.partitioningBy(
                     finding -> finding.status() == Finding.Status.PASS,
-                    Collectors.mapping(finding -> finding(page, finding), Collectors.toList())));
+                    Collectors.mapping(
+                        finding -> findingModel(page, finding), Collectors.toList())));
     List<Map<String, Object>> good = passed.getOrDefault(true, List.of());
     return View.model(
-        "topic", Shown.name(topic.topic()),
+        "topic", Shown.formatName(topic.topic()),
         "durability", topic.durability().name().toLowerCase(Locale.ROOT).replace('_', ' '),
         "open", passed.get(false),
         "passed", good,
-        "passedCount", good.isEmpty() ? null : Shown.count(good.size(), "check"));
+        "passedCount", good.isEmpty() ? null : Shown.formatCount(good.size(), "check"));
   }
 
-  private static Map<String, Object> finding(Page page, Finding finding) {
+  private static Map<String, Object> findingModel(Page page, Finding finding) {
     boolean critical =
         finding.status() == Finding.Status.FAIL
             && finding.check().severity() == Finding.Severity.CRITICAL;
@@ -110,8 +111,8 @@ final class AuditPage {
                 ? "good"
                 : critical ? "bad" : finding.isFine() ? "none" : "warn",
         "check", finding.check().name(),
-        "read", page.shown.text(finding.read()),
-        "meaning", page.shown.text(finding.meaning()),
-        "remedy", page.shown.text(finding.remedy()));
+        "read", page.formatter.formatLine(finding.read()),
+        "meaning", page.formatter.formatLine(finding.meaning()),
+        "remedy", page.formatter.formatLine(finding.remedy()));
   }
 }

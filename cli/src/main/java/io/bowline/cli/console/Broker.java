@@ -13,26 +13,26 @@ import org.jspecify.annotations.Nullable;
 final class Broker implements AutoCloseable {
   final Backend backend;
 
-  private final Supplier<Bowline> connect;
-  private volatile @Nullable Bowline connected;
+  private final Supplier<Bowline> connector;
+  private volatile @Nullable Bowline connection;
 
-  Broker(String name, Supplier<Bowline> connect) {
+  Broker(String name, Supplier<Bowline> connector) {
     this.backend = new Backend(name);
-    this.connect = connect;
+    this.connector = connector;
   }
 
   /** Returns the connection to the broker, and connects first if there is none. */
-  synchronized Bowline bowline() {
-    Bowline bowline = connected;
+  synchronized Bowline getOrConnect() {
+    Bowline bowline = connection;
     if (bowline == null) {
-      bowline = connect.get();
-      connected = bowline;
+      bowline = connector.get();
+      connection = bowline;
     }
     return bowline;
   }
 
   BrokerAdmin admin() {
-    return bowline().admin();
+    return getOrConnect().admin();
   }
 
   /** Whether the broker has answered, and so a failure concerns only one question. */
@@ -44,6 +44,6 @@ final class Broker implements AutoCloseable {
   @Override
   public void close() {
     backend.close();
-    Optional.ofNullable(connected).ifPresent(Bowline::close);
+    Optional.ofNullable(connection).ifPresent(Bowline::close);
   }
 }

@@ -23,26 +23,26 @@ final class Changes implements AutoCloseable {
    * The most changes that are remembered. Older ones are forgotten, since a plan holds the ids of
    * its messages.
    */
-  private static final int MAX_KEPT = 32;
+  private static final int MAX_KEPT_CHANGES = 32;
 
   private static final int MAX_RUNNING = 4;
 
   /** How long a dry run can be confirmed: 10 min. */
-  private static final Duration VALID = Duration.ofMinutes(10);
+  private static final Duration DRY_RUN_VALIDITY = Duration.ofMinutes(10);
 
   /** How long an interrupted change may take to end in order: 1 min. */
-  private static final Duration ENDING = Duration.ofMinutes(1);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(1);
 
   private final Runnable afterChange;
   private final ExecutorService threads =
-      Threads.pool("bowline-console-change", MAX_RUNNING, ENDING);
-  private final Semaphore room = new Semaphore(MAX_RUNNING);
-  private final Map<String, Change> kept = new BoundedMap<>(MAX_KEPT);
+      Threads.newPool("bowline-console-change", MAX_RUNNING, SHUTDOWN_TIMEOUT);
+  private final Semaphore runPermits = new Semaphore(MAX_RUNNING);
+  private final Map<String, Change> changesById = new BoundedMap<>(MAX_KEPT_CHANGES);
 
   /** A change that an operator has proposed. Its result is null until the plan is confirmed. */
   private record Change(
-      String who,
-      Link back,
+      String operatorName,
+      Link backLink,
       CompletableFuture<Backend.Answer<Plan>> plan,
       @Nullable CompletableFuture<Backend.Answer<Plan.Result>> result) {}
 
@@ -51,17 +51,20 @@ final class Changes implements AutoCloseable {
   }
 
   /** Starts the dry run, and returns the page of the change. */
-  synchronized Link propose(Plan.Request request, String who) {
-    String id = Guard.secret();
-    kept.put(id, new Change(who, request.back(), start(() -> request.dryRun().run(who)), null));
-    return link(id);
+  synchronized Link startDryRun(Plan.Request request, String who) {
+    String id = Guard.randomSecret();
+    changesById.put(
+        id,
+        new Change(
+            who, request.backLink(), startInBackground(() -> request.dryRun().run(who)), null));
+    return linkToChange(id);
   }
 
   /** Starts the change unless that was done before, and returns its page. */
   synchronized Link confirm(Parameters parameters, String who) {
     String id = parameters.required("change");
-    Change change = find(id);
-    if (!change.who.equals(who)) {
+    Change change = requireChange(id);
+    if (!change.operatorName.equals(who)) {
       throw new Refusal(
           403, "This change would be logged under another user's name. Start your own dry run.");
     }
@@ -72,74 +75,80 @@ final class Changes implements AutoCloseable {
       if (answer == null || action == null) {
         throw new Refusal(409, "The dry run has found nothing that could be confirmed.");
       }
-      if (answer.at().plus(VALID).isBefore(Instant.now())) {
+      if (answer.answeredAt().plus(DRY_RUN_VALIDITY).isBefore(Instant.now())) {
         throw new Refusal(
             409, "The dry run is older than 10 min. Nothing was changed: start again.");
       }
       CompletableFuture<Backend.Answer<Plan.Result>> result =
-          start(action).whenComplete((done, never) -> afterChange.run());
-      kept.remove(id); // removed first, so that the change counts as the newest
-      kept.put(id, new Change(who, change.back, change.plan, result));
+          startInBackground(action).whenComplete((done, never) -> afterChange.run());
+      changesById.remove(id); // removed first, so that the change counts as the newest
+      changesById.put(id, new Change(who, change.backLink, change.plan, result));
     }
-    return link(id);
+    return linkToChange(id);
   }
 
-  private <T> CompletableFuture<Backend.Answer<T>> start(Supplier<T> work) {
-    if (!room.tryAcquire()) {
+  private <T> CompletableFuture<Backend.Answer<T>> startInBackground(Supplier<T> work) {
+    if (!runPermits.tryAcquire()) {
       throw new Refusal(
           503, "%d changes or dry runs are running. Try again later.".formatted(MAX_RUNNING));
     }
-    return Backend.Answer.of(work, threads, room);
+    return Backend.Answer.computeAsync(work, threads, runPermits);
   }
 
-  private static Link link(String id) {
-    return new Link("/change").with("change", id);
+  private static Link linkToChange(String id) {
+    return new Link("/change").withParameter("change", id);
   }
 
-  private synchronized Change find(String id) {
-    Change change = kept.get(id);
+  private synchronized Change requireChange(String id) {
+    Change change = changesById.get(id);
     if (change == null) {
       throw new Refusal(
           404,
-          "Only the last %d changes are kept. The log has all that were made.".formatted(MAX_KEPT));
+          "Only the last %d changes are kept. The log has all that were made."
+              .formatted(MAX_KEPT_CHANGES));
     }
     return change;
   }
 
   View view(Page page) {
     String id = page.parameters.required("change");
-    Change change = find(id);
-    Map<String, Object> model = View.model("back", change.back, "who", Shown.name(change.who));
+    Change change = requireChange(id);
+    Map<String, Object> model =
+        View.model("back", change.backLink, "who", Shown.formatName(change.operatorName));
     Backend.Answer<?> answer =
         (change.result == null ? page.await(change.plan) : page.await(change.result)).orElse(null);
     String title;
     if (answer == null) {
-      page.loading();
+      page.markLoading();
       title = change.result == null ? "Counting the messages" : "Making the change";
     } else if (answer.value() instanceof Plan plan) {
       title = plan.change() == null ? "Nothing to change" : plan.action() + "?";
-      model.put("plan", model(page, plan, id));
+      model.put("plan", planModel(page, plan, id));
     } else if (answer.value() instanceof Plan.Result result) {
       title = result.warnings().isEmpty() ? "Done" : "Done, with warnings";
       model.put(
           "result",
-          View.model("summary", result.summary(), "warnings", page.shown.texts(result.warnings())));
+          View.model(
+              "summary",
+              result.summary(),
+              "warnings",
+              page.formatter.formatEachLine(result.warnings())));
     } else {
       title = change.result == null ? "Nothing was changed" : "The change failed";
-      model.put("failure", page.shown.failure(Objects.requireNonNull(answer.failure())));
+      model.put("failure", page.formatter.formatFailure(Objects.requireNonNull(answer.failure())));
       model.put("attempted", change.result != null);
     }
     return new View("change", title, model);
   }
 
-  private static Map<String, Object> model(Page page, Plan plan, String id) {
+  private static Map<String, Object> planModel(Page page, Plan plan, String id) {
     byte[] body = plan.body();
     return View.model(
-        "effect", page.shown.lines(plan.effect()),
-        "warnings", page.shown.texts(plan.warnings()),
-        "corrected", body == null ? null : page.shown.message(Map.of(), body),
-        "destroys", plan.destroys(),
-        "confirm", plan.change() == null ? null : new Link("/confirm").with("change", id));
+        "effect", page.formatter.formatMultiline(plan.effect()),
+        "warnings", page.formatter.formatEachLine(plan.warnings()),
+        "corrected", body == null ? null : page.formatter.messageModel(Map.of(), body),
+        "destroys", plan.irreversible(),
+        "confirm", plan.change() == null ? null : new Link("/confirm").withParameter("change", id));
   }
 
   /** Interrupts running changes, which then stop without losing a message. */
@@ -147,7 +156,7 @@ final class Changes implements AutoCloseable {
   public void close() {
     threads.shutdownNow();
     try {
-      var unused = threads.awaitTermination(ENDING.toMillis(), TimeUnit.MILLISECONDS);
+      var unused = threads.awaitTermination(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException again) {
       Thread.currentThread().interrupt();
     }

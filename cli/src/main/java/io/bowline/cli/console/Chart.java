@@ -19,34 +19,35 @@ public final class Chart {
    * Returns the values of a chart for the template {@code overview}. There must be at least one
    * sample.
    */
-  static Map<String, Object> of(List<History.Sample> samples) {
-    Instant from = samples.get(0).at();
-    Instant to = samples.get(samples.size() - 1).at();
+  static Map<String, Object> toModel(List<History.Sample> samples) {
+    Instant from = samples.get(0).countedAt();
+    Instant to = samples.get(samples.size() - 1).countedAt();
     long millis = Math.max(1, Duration.between(from, to).toMillis());
-    long top = rounded(samples.stream().mapToLong(History.Sample::messages).max().orElse(0));
+    long top =
+        roundUpAxisMaximum(samples.stream().mapToLong(History.Sample::messages).max().orElse(0));
     StringBuilder line = new StringBuilder();
     StringBuilder area = new StringBuilder();
     boolean open = false;
     for (History.Sample sample : samples) {
-      if (sample.failed()) {
+      if (sample.isFailure()) {
         area.append(open ? "V" + HEIGHT + "Z" : "");
       } else {
-        double x = (double) WIDTH * Duration.between(from, sample.at()).toMillis() / millis;
+        double x = (double) WIDTH * Duration.between(from, sample.countedAt()).toMillis() / millis;
         double y = HEIGHT - (double) HEIGHT * sample.messages() / top;
         String point = String.format(Locale.ROOT, "%.1f %.1f", x, y);
         line.append(open ? "L" + point : "M" + point + "h0");
         area.append(open ? "" : String.format(Locale.ROOT, "M%.1f %d", x, HEIGHT));
         area.append('L').append(point);
       }
-      open = !sample.failed();
+      open = !sample.isFailure();
     }
     area.append(open ? "V" + HEIGHT + "Z" : "");
     return View.model(
-        "line", line, "area", area, "top", Shown.number(top), "from", Shown.time(from));
+        "line", line, "area", area, "top", Shown.formatNumber(top), "from", Shown.timeModel(from));
   }
 
   /** The next of 10, 20, 50, 100, 200 … that is at least this number. */
-  public static long rounded(long most) {
+  public static long roundUpAxisMaximum(long most) {
     long power = 10;
     while (power < most / 10.0) {
       power *= 10;

@@ -19,13 +19,13 @@ public final class Console implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Console.class);
   static final String LOOPBACK = "127.0.0.1";
 
-  private static final int THREADS = 16;
+  private static final int THREAD_COUNT = 16;
 
   /**
    * Limits on the seconds of a request or response, and on connections. The JDK's server has none
    * by default, and reads these system properties once.
    */
-  private static final Map<String, String> LIMITS =
+  private static final Map<String, String> SERVER_LIMIT_PROPERTIES =
       Map.of(
           "sun.net.httpserver.maxReqTime", "30",
           "sun.net.httpserver.maxRspTime", "120",
@@ -33,14 +33,14 @@ public final class Console implements AutoCloseable {
 
   private final HttpServer server;
   private final ExecutorService threads =
-      Threads.pool("bowline-console", THREADS, Duration.ofMinutes(1));
+      Threads.newPool("bowline-console", THREAD_COUNT, Duration.ofMinutes(1));
   private final Guard guard;
   private final Site site;
 
   private Console(HttpServer server, ConsoleSettings settings, IntFunction<Guard> guardOfPort) {
     this.server = server;
     this.guard = guardOfPort.apply(server.getAddress().getPort());
-    this.site = new Site(settings, guard.root());
+    this.site = new Site(settings, guard.rootPath());
   }
 
   /**
@@ -53,7 +53,7 @@ public final class Console implements AutoCloseable {
   }
 
   static Console start(ConsoleSettings settings, String host, IntFunction<Guard> guardOfPort) {
-    LIMITS.forEach(System.getProperties()::putIfAbsent);
+    SERVER_LIMIT_PROPERTIES.forEach(System.getProperties()::putIfAbsent);
     HttpServer server;
     try {
       server = HttpServer.create(new InetSocketAddress(host, settings.port()), 0);
@@ -64,7 +64,7 @@ public final class Console implements AutoCloseable {
           taken);
     }
     Console console = new Console(server, settings, guardOfPort);
-    server.createContext("/", console::handle);
+    server.createContext("/", console::handleRequest);
     server.setExecutor(console.threads);
     server.start();
     return console;
@@ -75,21 +75,21 @@ public final class Console implements AutoCloseable {
     return guard.link();
   }
 
-  private void handle(HttpExchange exchange) throws IOException {
+  private void handleRequest(HttpExchange exchange) throws IOException {
     try (exchange) {
-      answer(exchange).send(exchange);
+      buildResponse(exchange).send(exchange);
     }
   }
 
-  private Response answer(HttpExchange exchange) throws IOException {
+  private Response buildResponse(HttpExchange exchange) throws IOException {
     try {
       Optional<Response> direct = guard.admit(exchange);
       if (direct.isPresent()) {
         return direct.get();
       }
-      String page = exchange.getRequestURI().getRawPath().substring(guard.root().length());
+      String page = exchange.getRequestURI().getRawPath().substring(guard.rootPath().length());
       return site.answer(
-          exchange.getRequestMethod(), page, new Parameters(exchange), guard.user(exchange));
+          exchange.getRequestMethod(), page, new Parameters(exchange), guard.userName(exchange));
     } catch (Refusal refusal) {
       return Response.of(refusal.status(), "text/plain", refusal.getMessage() + "\n");
     } catch (RuntimeException unexpected) {

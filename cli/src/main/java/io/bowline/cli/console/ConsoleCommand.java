@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
 public final class ConsoleCommand extends Subcommand.OnBroker {
 
   /** How long running changes may take to end after Ctrl-C: 1 min. */
-  private static final Duration ENDING = Duration.ofMinutes(1);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(1);
 
   @Parameters(
       index = "1..*",
@@ -81,16 +81,16 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       names = "--by",
       paramLabel = "NAME",
       description = "Your name for the log of changes; the user of this process by default.")
-  private @Nullable String who;
+  private @Nullable String operatorName;
 
-  @Mixin private final ListenOptions listen = new ListenOptions();
+  @Mixin private final ListenOptions listenOptions = new ListenOptions();
 
   @Option(
       names = "--every",
       paramLabel = "SPAN",
       defaultValue = "5s",
       description = "The pause between two counts of the backlogs, ${DEFAULT-VALUE} by default.")
-  private Duration every = Duration.ofSeconds(5);
+  private Duration countInterval = Duration.ofSeconds(5);
 
   private final Terminal terminal;
 
@@ -101,21 +101,22 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    Function<ConsoleSettings, Console> starter = listen.starter(who, terminal.secrets());
-    ConsoleSettings settings = WrongUsage.checked(this::settings);
-    try (Stop stop = Stop.atInterrupt(ENDING);
-        Console console = WrongUsage.checked(() -> starter.apply(settings))) {
-      output.remark(
+    Function<ConsoleSettings, Console> starter =
+        listenOptions.consoleStarter(operatorName, terminal.secrets());
+    ConsoleSettings settings = WrongUsage.wrapIllegalArgument(this::buildSettings);
+    try (Stop stop = Stop.atInterrupt(SHUTDOWN_TIMEOUT);
+        Console console = WrongUsage.wrapIllegalArgument(() -> starter.apply(settings))) {
+      output.printRemark(
           "The console is %s. Open this link, and end it with Ctrl-C."
               .formatted(allowChanges ? "allowed to make changes" : "read-only"));
       if (output.isJson()) {
-        output.line(Output.fields("link", console.link()));
+        output.printJsonLine(Output.fields("link", console.link()));
       } else {
         // Not masked: a password that equals a part of the link would make it unusable.
         terminal.out().println(console.link());
       }
       terminal.out().flush();
-      while (!stop.isAsked(Duration.ofDays(1))) {
+      while (!stop.awaitRequest(Duration.ofDays(1))) {
         // The console runs on its own threads.
       }
       Thread.interrupted(); // clears the flag, so that closing waits for running changes
@@ -123,42 +124,44 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
     return Exit.FINE;
   }
 
-  private ConsoleSettings settings() {
-    if (every.toMillis() < 100) {
+  private ConsoleSettings buildSettings() {
+    if (countInterval.toMillis() < 100) {
       throw new WrongUsage("--every must be at least 100ms");
     }
-    if (!allowChanges && (who != null || !keySequences.isEmpty())) {
+    if (!allowChanges && (operatorName != null || !keySequences.isEmpty())) {
       throw new WrongUsage("--by and --key-sequences need --allow-changes");
     }
-    topics.forEach(topic -> Names.required("topic", topic));
-    deadLetters.forEach(topic -> Names.required("dead-letter topic", topic));
-    groups.forEach(group -> Names.required("group", group));
-    int port = listen.port();
+    topics.forEach(topic -> Names.requireNonBlank("topic", topic));
+    deadLetters.forEach(topic -> Names.requireNonBlank("dead-letter topic", topic));
+    groups.forEach(group -> Names.requireNonBlank("group", group));
+    int port = listenOptions.port();
     String operator =
-        who == null ? ChangeLog.processUser() : Names.required("name of the operator", who);
+        operatorName == null
+            ? ChangeLog.processUser()
+            : Names.requireNonBlank("name of the operator", operatorName);
     List<StoreLogin> logins = stores.logins(terminal, access.timeout());
     return new ConsoleSettings(
         access.address(),
-        connection(),
+        connectNowOrLater(),
         List.copyOf(logins),
         new ConsoleSettings.Named(topics, groups, deadLetters, keySequences),
         port,
-        every,
+        countInterval,
         Optional.of(operator).filter(name -> allowChanges),
-        terminal.secrets()::hiddenIn);
+        terminal.secrets()::hideIn);
   }
 
   /**
    * Connects now, so that a wrong address ends the command. An unreachable broker does not end it:
    * the returned supplier then tries again.
    */
-  private Supplier<Bowline> connection() {
+  private Supplier<Bowline> connectNowOrLater() {
     try {
       Bowline connected = access.connect();
       return () -> connected;
     } catch (Unreachable away) {
-      output.remark(String.valueOf(away.getMessage()));
-      output.remark("The console keeps trying to connect.");
+      output.printRemark(String.valueOf(away.getMessage()));
+      output.printRemark("The console keeps trying to connect.");
       return access::connect;
     }
   }

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadLetters {
   /** The longest read or change, as for the commands: 5 min. */
-  static final Duration WITHIN = Duration.ofMinutes(5);
+  static final Duration OPERATION_TIMEOUT = Duration.ofMinutes(5);
 
-  private static final int LOCKS = 64;
+  private static final int LOCK_STRIPES = 64;
 
   final Broker broker;
-  final GroupSearch search;
+  final GroupSearch groupSearch;
 
-  private final List<Object> locks = Stream.generate(Object::new).limit(LOCKS).toList();
+  private final List<Object> locks = Stream.generate(Object::new).limit(LOCK_STRIPES).toList();
 
   /** Dead letters of a group. All conditions that are not null must match. */
   record Choice(Group group, @Nullable String cause, @Nullable String key, @Nullable String id) {
@@ -37,10 +37,14 @@ final class DeadLetters {
     }
 
     Link link(String path) {
-      return group.link(path).with("cause", cause).with("key", key).with("id", id);
+      return group
+          .link(path)
+          .withParameter("cause", cause)
+          .withParameter("key", key)
+          .withParameter("id", id);
     }
 
-    private ReplayBuilder in(Bowline bowline) {
+    private ReplayBuilder toReplayBuilder(Bowline bowline) {
       ReplayBuilder letters = bowline.replay(group.topic(), group.name());
       Optional.ofNullable(cause).ifPresent(letters::cause);
       Optional.ofNullable(key).ifPresent(letters::key);
@@ -49,20 +53,20 @@ final class DeadLetters {
     }
   }
 
-  DeadLetters(Broker broker, GroupSearch search) {
+  DeadLetters(Broker broker, GroupSearch groupSearch) {
     this.broker = broker;
-    this.search = search;
+    this.groupSearch = groupSearch;
   }
 
   <T> T read(Choice choice, Function<ReplayBuilder, T> read) {
-    return search.isBrowsable(choice.group)
-        ? read.apply(choice.in(broker.bowline()))
-        : change(choice, read);
+    return groupSearch.isBrowsable(choice.group)
+        ? read.apply(choice.toReplayBuilder(broker.getOrConnect()))
+        : runUnderGroupLock(choice, read);
   }
 
-  <T> T change(Choice choice, Function<ReplayBuilder, T> change) {
-    synchronized (locks.get(Math.floorMod(choice.group.hashCode(), LOCKS))) {
-      return change.apply(choice.in(broker.bowline()));
+  <T> T runUnderGroupLock(Choice choice, Function<ReplayBuilder, T> change) {
+    synchronized (locks.get(Math.floorMod(choice.group.hashCode(), LOCK_STRIPES))) {
+      return change.apply(choice.toReplayBuilder(broker.getOrConnect()));
     }
   }
 
@@ -70,7 +74,8 @@ final class DeadLetters {
    * Explains why not all dead letters were read. If all were, or the limit was reached, it returns
    * only the given trouble, if any.
    */
-  static Optional<String> doubt(ReplayReport.End end, boolean complete, @Nullable String trouble) {
+  static Optional<String> describeIncompleteRead(
+      ReplayReport.End end, boolean complete, @Nullable String trouble) {
     if (complete || end == ReplayReport.End.LIMIT) {
       return Optional.ofNullable(trouble);
     }
@@ -78,7 +83,7 @@ final class DeadLetters {
     return Optional.of("Not all dead letters were read" + (why == null ? "." : ": " + why));
   }
 
-  static String lost(Loss loss) {
+  static String describeLoss(Loss loss) {
     return "The broker removed %s of lane %d, by %s: %s"
         .formatted(
             loss.messages() == 0

@@ -41,41 +41,42 @@ final class GapPages {
     this.outboxes = outboxes;
   }
 
-  private List<OfGroup> read(Page page) {
+  private List<OfGroup> readAllGaps(Page page) {
     List<OfGroup> all = new ArrayList<>();
     for (Stores.Opened store : stores.all()) {
       List<Group> groups = monitor.topology(page).groups();
       Supplier<List<OfGroup>> question =
-          () -> store.store().gaps(saved -> read(store, saved, groups));
-      page.read(store.backend(), List.of("gaps", groups), Page.FRESH, question)
+          () -> store.store().gaps(saved -> readGapsOfStore(store, saved, groups));
+      page.read(store.backend(), List.of("gaps", groups), Page.DEFAULT_CACHE_TIME, question)
           .ifPresent(all::addAll);
     }
     return all;
   }
 
-  private static List<OfGroup> read(Stores.Opened store, GapStore saved, List<Group> groups) {
+  private static List<OfGroup> readGapsOfStore(
+      Stores.Opened store, GapStore saved, List<Group> groups) {
     return groups.stream()
         .map(group -> new OfGroup(store, group, GapFacts.read(saved, group.topic(), group.name())))
         .filter(one -> one.facts.isKnown())
         .toList();
   }
 
-  Map<String, Object> tile(Page page) {
+  Map<String, Object> overviewTile(Page page) {
     Tile tile = new Tile(page);
-    List<OfGroup> all = read(page);
+    List<OfGroup> all = readAllGaps(page);
     List<Gap> gaps = all.stream().flatMap(one -> one.gaps().stream()).toList();
     long reported = gaps.stream().filter(GapPages::isReported).count();
-    int without = withoutStore(page, all).size();
+    int without = groupsWithoutStore(page, all).size();
     String checked =
-        Shown.count(all.size(), "group")
+        Shown.formatCount(all.size(), "group")
             + " checked"
             + (without == 0 ? "" : ", " + without + " not");
     return all.isEmpty()
-        ? tile.unknown("Gaps", "/gaps", "no gap store")
-        : tile.problems("Gaps", "/gaps", reported, checked);
+        ? tile.unknownCountModel("Gaps", "/gaps", "no gap store")
+        : tile.problemCountModel("Gaps", "/gaps", reported, checked);
   }
 
-  private List<Group> withoutStore(Page page, List<OfGroup> checked) {
+  private List<Group> groupsWithoutStore(Page page, List<OfGroup> checked) {
     List<Group> rest = new ArrayList<>(monitor.topology(page).groups());
     checked.forEach(one -> rest.remove(one.group));
     return rest;
@@ -85,13 +86,13 @@ final class GapPages {
     return gap.state() == Gap.State.GAP;
   }
 
-  View index(Page page) {
-    page.live();
-    List<OfGroup> all = read(page);
+  View indexView(Page page) {
+    page.enableAutoRefresh();
+    List<OfGroup> all = readAllGaps(page);
     List<Map<String, Object>> sources =
         all.stream().allMatch(one -> one.gaps().isEmpty())
             ? List.of()
-            : outboxes.read(page).stream()
+            : outboxes.readAllOutboxes(page).stream()
                 .filter(one -> one.store().isSql())
                 .map(
                     one ->
@@ -99,7 +100,7 @@ final class GapPages {
                             "value",
                             one.store().index() + ":" + one.name(),
                             "name",
-                            Shown.name(one.name()),
+                            Shown.formatName(one.name()),
                             "place",
                             one.store().backend().name()))
                 .toList();
@@ -108,33 +109,38 @@ final class GapPages {
         "Gaps",
         View.model(
             "groups",
-            all.stream().map(GapPages::group).toList(),
+            all.stream().map(GapPages::groupModel).toList(),
             "limit",
-            all.isEmpty() ? null : GapFacts.LIMIT,
+            all.isEmpty() ? null : GapFacts.COVERAGE_NOTICE,
             "others",
             all.isEmpty()
                 ? List.of()
-                : withoutStore(page, all).stream().map(group -> group.model()).toList(),
+                : groupsWithoutStore(page, all).stream().map(group -> group.toModel()).toList(),
             "outboxes",
             sources,
             "resendable",
             !sources.isEmpty()));
   }
 
-  private static Map<String, Object> group(OfGroup one) {
-    return one.group.model(
+  private static Map<String, Object> groupModel(OfGroup one) {
+    return one.group.toModel(
         "unchecked",
         one.facts.unchecked().stream().map(Unchecked::toString).toList(),
         "cut",
-        one.gaps().size() > MAX_GAPS ? MAX_GAPS + " of " + Shown.number(one.gaps().size()) : null,
+        one.gaps().size() > MAX_GAPS
+            ? MAX_GAPS + " of " + Shown.formatNumber(one.gaps().size())
+            : null,
         "gaps",
-        one.gaps().stream().limit(MAX_GAPS).map(gap -> row(one, gap)).toList());
+        one.gaps().stream().limit(MAX_GAPS).map(gap -> gapRow(one, gap)).toList());
   }
 
-  private static Map<String, Object> row(OfGroup of, Gap gap) {
+  private static Map<String, Object> gapRow(OfGroup of, Gap gap) {
     Function<String, Link> link =
         path ->
-            of.group.link(path).with("store", of.store.index()).with("gap", ReportedGaps.id(gap));
+            of.group
+                .link(path)
+                .withParameter("store", of.store.index())
+                .withParameter("gap", ReportedGaps.id(gap));
     boolean numbered = gap.cause() == Gap.Cause.UNKNOWN;
     return View.model(
         "id",
@@ -142,19 +148,19 @@ final class GapPages {
         "reported",
         isReported(gap),
         "count",
-        count(gap),
+        describeMessageCount(gap),
         "source",
-        Shown.name(gap.source()),
+        Shown.formatName(gap.source()),
         "lane",
         gap.lane(),
         "numbers",
         numbered && gap.from() > 0 ? gap.from() + " to " + gap.to() : null,
         "since",
-        Shown.time(gap.since()),
+        Shown.timeModel(gap.since()),
         "resent",
-        of.facts.resent().of(gap).map(Shown::time).orElse(null),
+        of.facts.resent().lastResentAt(gap).map(Shown::timeModel).orElse(null),
         "keys",
-        gap.keys().stream().map(numbers -> Shown.name(numbers.toString())).toList(),
+        gap.keys().stream().map(numbers -> Shown.formatName(numbers.toString())).toList(),
         "unnamed",
         !ReportedGaps.namesAll(gap),
         "resend",
@@ -163,31 +169,31 @@ final class GapPages {
         link.apply("/gaps/dismiss"));
   }
 
-  private static String count(Gap gap) {
+  private static String describeMessageCount(Gap gap) {
     if (gap.cause() != Gap.Cause.UNKNOWN) {
       return gap.to() == 0
           ? "an unknown number of messages"
-          : "up to " + Shown.count(gap.to(), "message");
+          : "up to " + Shown.formatCount(gap.to(), "message");
     }
     long ofKeys = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
-    return Shown.count(gap.from() == 0 ? ofKeys : gap.to() - gap.from() + 1, "message");
+    return Shown.formatCount(gap.from() == 0 ? ofKeys : gap.to() - gap.from() + 1, "message");
   }
 
   /**
    * Returns a supplier that reads the requested gap anew each time, and fails if the gap has
    * changed.
    */
-  private Supplier<Gap> gap(Parameters given) {
-    Store store = stores.of(given).store();
+  private Supplier<Gap> currentGapReader(Parameters given) {
+    Store store = stores.selectedBy(given).store();
     Group group = Group.of(given);
     List<String> id = List.of(given.required("gap"));
     return () ->
         store.gaps(saved -> ReportedGaps.chosen(saved, group.topic(), group.name(), id).get(0));
   }
 
-  Plan.Request dismiss(Parameters given) {
-    Store store = stores.of(given).store();
-    Supplier<Gap> current = gap(given);
+  Plan.Request dismissRequest(Parameters given) {
+    Store store = stores.selectedBy(given).store();
+    Supplier<Gap> current = currentGapReader(given);
     String reason = given.required("reason");
     return new Plan.Request(
         new Link("/gaps"),
@@ -203,14 +209,19 @@ final class GapPages {
               };
           String effect =
               "Group %s no longer reports them as lost. Nothing is sent again."
-                  .formatted(Shown.name(gap.group()));
+                  .formatted(Shown.formatName(gap.group()));
           return new Plan(
-              "Dismiss the gap of " + count(gap), effect, List.of(), null, true, change);
+              "Dismiss the gap of " + describeMessageCount(gap),
+              effect,
+              List.of(),
+              null,
+              true,
+              change);
         });
   }
 
-  Plan.Request resend(Parameters given) {
-    Supplier<Gap> current = gap(given);
+  Plan.Request resendRequest(Parameters given) {
+    Supplier<Gap> current = currentGapReader(given);
     String outbox = given.required("outbox");
     OutboxRepair repair =
         stores.databases().stream()
@@ -221,17 +232,19 @@ final class GapPages {
                     new OutboxRepair(
                         store.store().outboxes(), outbox.substring(outbox.indexOf(':') + 1)))
             .orElseThrow(() -> new Refusal(404, "There is no such outbox."));
-    Store store = stores.of(given).store();
-    return new Plan.Request(new Link("/gaps"), who -> resend(repair, store, current, who));
+    Store store = stores.selectedBy(given).store();
+    return new Plan.Request(new Link("/gaps"), who -> planResend(repair, store, current, who));
   }
 
-  private static Plan resend(OutboxRepair repair, Store store, Supplier<Gap> current, String who) {
+  private static Plan planResend(
+      OutboxRepair repair, Store store, Supplier<Gap> current, String who) {
     Gap gap = current.get();
     Supplier<Resent<Gap.KeyNumbers>> dryRun =
         () -> repair.resend(gap, gap.source(), new Operator(who, true));
     Resent<Gap.KeyNumbers> planned = dryRun.get();
     Supplier<Optional<Instant>> resent =
-        () -> store.gaps(saved -> ResentGaps.read(saved, gap.topic(), gap.group()).of(gap));
+        () ->
+            store.gaps(saved -> ResentGaps.read(saved, gap.topic(), gap.group()).lastResentAt(gap));
     Optional<Instant> before = resent.get();
     Supplier<Plan.Result> change =
         () -> {
@@ -241,30 +254,30 @@ final class GapPages {
             throw new IllegalStateException("The gap or the outbox has changed since the dry run");
           }
           Resent<Gap.KeyNumbers> done = repair.resend(gap, gap.source(), new Operator(who, false));
-          List<String> warnings = warnings(done);
+          List<String> warnings = resendWarnings(done);
           if (done.missing().isEmpty()) {
             store.gaps(saved -> GapFacts.recordResent(saved, gap)).ifPresent(warnings::add);
           }
           return new Plan.Result(
-              Shown.count(done.resent().size(), "message")
+              Shown.formatCount(done.resent().size(), "message")
                   + " sent again. Dismiss the gap once they are processed.",
               warnings);
         };
     String effect =
         "All groups of topic %s receive them, after newer messages of their keys. The gap stays open."
-            .formatted(Shown.name(gap.topic()));
-    List<String> warnings = warnings(planned);
+            .formatted(Shown.formatName(gap.topic()));
+    List<String> warnings = resendWarnings(planned);
     before.ifPresent(at -> warnings.add(0, "This gap was already resent at " + at + "."));
-    return Plan.of("Resend", planned.resent().size(), effect, change).warnings(warnings);
+    return Plan.of("Resend", planned.resent().size(), effect, change).withWarnings(warnings);
   }
 
-  private static List<String> warnings(Resent<Gap.KeyNumbers> result) {
+  private static List<String> resendWarnings(Resent<Gap.KeyNumbers> result) {
     List<String> warnings = new ArrayList<>();
     if (!result.waiting().isEmpty()) {
-      warnings.add("Still in the outbox: " + Shown.count(result.waiting().size(), "message"));
+      warnings.add("Still in the outbox: " + Shown.formatCount(result.waiting().size(), "message"));
     }
     if (!result.missing().isEmpty()) {
-      warnings.add("The outbox has not kept the numbers " + UserText.listed(result.missing()));
+      warnings.add("The outbox has not kept the numbers " + UserText.formatList(result.missing()));
     }
     return warnings;
   }

@@ -15,13 +15,13 @@ record Group(String topic, String name) {
   }
 
   Link link(String path) {
-    return new Link(path).with("topic", topic).with("group", name);
+    return new Link(path).withParameter("topic", topic).withParameter("group", name);
   }
 
   /** Returns the given values for a template, together with this group's topic and name. */
-  Map<String, Object> model(@Nullable Object... namesAndValues) {
+  Map<String, Object> toModel(@Nullable Object... namesAndValues) {
     Map<String, Object> model = View.model(namesAndValues);
-    model.putAll(View.model("topic", Shown.name(topic), "group", Shown.name(name)));
+    model.putAll(View.model("topic", Shown.formatName(topic), "group", Shown.formatName(name)));
     return model;
   }
 }

@@ -31,77 +31,83 @@ import java.util.function.Predicate;
 final class GroupSearch {
 
   /** The longest search: 30 s. The next one continues with the topics that are left. */
-  private static final Duration WITHIN = Duration.ofSeconds(30);
+  private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(30);
 
   private final Broker broker;
-  private final List<String> named;
+  private final List<String> namedDeadLetterTopics;
 
   /** Topics that begin with another message than a dead letter. */
-  private final Map<String, Boolean> ordinary = new BoundedMap<>(Topology.MAX);
+  private final Map<String, Boolean> ordinaryTopics = new BoundedMap<>(Topology.MAX_ENTRIES);
 
   /** The extent that each topic had when it was last searched to its end. */
-  private final Map<String, Extent> searched = new BoundedMap<>(Topology.MAX);
+  private final Map<String, Extent> searchedExtentsByTopic = new BoundedMap<>(Topology.MAX_ENTRIES);
 
-  private final Set<Group> found = new TreeSet<>(Group.BY_NAMES);
-  private final Map<Group, Boolean> browsable = new ConcurrentHashMap<>();
+  private final Set<Group> foundGroups = new TreeSet<>(Group.BY_NAMES);
+  private final Map<Group, Boolean> browsableByGroup = new ConcurrentHashMap<>();
 
   /** The groups with their dead-letter topics, and why some may be missing. */
   record Result(List<Group> groups, List<String> omissions) {}
 
   /** The size of a topic, and the oldest message of each lane. */
-  private record Extent(long size, Map<Integer, Received.Origin> oldest) {
+  private record Extent(long size, Map<Integer, Received.Origin> oldestByLane) {
     /**
      * Whether the topic still has this extent. An equal size shows that no message was added only
      * if none was removed.
      */
-    boolean isOf(BacklogCursor cursor) {
+    boolean isUnchanged(BacklogCursor cursor) {
       try {
-        return size == cursor.size() && oldest.values().stream().allMatch(cursor.unacknowledged());
+        return size == cursor.size()
+            && oldestByLane.values().stream().allMatch(cursor.unacknowledged());
       } catch (TransportException withoutPositions) {
         return false;
       }
     }
   }
 
-  GroupSearch(Broker broker, List<String> named) {
+  GroupSearch(Broker broker, List<String> namedDeadLetterTopics) {
     this.broker = broker;
-    this.named = named;
+    this.namedDeadLetterTopics = namedDeadLetterTopics;
   }
 
   synchronized Result search(Topology topology) {
     BrokerAdmin admin = broker.admin();
     List<String> omissions = new ArrayList<>();
-    long end = System.nanoTime() + WITHIN.toNanos();
-    found.removeIf(group -> !topology.topics().contains(group.topic()));
+    long end = System.nanoTime() + SEARCH_TIMEOUT.toNanos();
+    foundGroups.removeIf(group -> !topology.topics().contains(group.topic()));
     for (String topic : topology.topics()) {
-      if (!ordinary.containsKey(topic) && !isSearched(admin, topic, end)) {
+      if (!ordinaryTopics.containsKey(topic) && !trySearchTopic(admin, topic, end)) {
         omissions.add(
             "Topic %s was not searched to its end: open a missing group by name.".formatted(topic));
       }
     }
     Set<Group> all = new TreeSet<>(Group.BY_NAMES);
-    all.addAll(found);
+    all.addAll(foundGroups);
     all.addAll(topology.deadLetters());
-    List<Group> groups = Topology.first(all, "groups with dead letters", omissions);
-    browsable.keySet().retainAll(groups);
-    groups.stream().filter(group -> !isBrowsable(group)).forEach(group -> probe(admin, group));
+    List<Group> groups = Topology.truncateToLimit(all, "groups with dead letters", omissions);
+    browsableByGroup.keySet().retainAll(groups);
+    groups.stream()
+        .filter(group -> !isBrowsable(group))
+        .forEach(group -> probeBrowsability(admin, group));
     return new Result(groups, omissions);
   }
 
-  private boolean isSearched(BrokerAdmin admin, String topic, long end) {
+  private boolean trySearchTopic(BrokerAdmin admin, String topic, long deadlineNanos) {
     try (BacklogCursor cursor = admin.browse(topic).orElse(null)) {
-      Extent before = searched.get(topic);
-      if (cursor == null || (before != null && before.isOf(cursor))) {
+      Extent before = searchedExtentsByTopic.get(topic);
+      if (cursor == null || (before != null && before.isUnchanged(cursor))) {
         return true;
       }
       Extent now = new Extent(cursor.size(), new HashMap<>());
       End read =
           CursorPass.read(
-              cursor, () -> System.nanoTime() - end > 0, groupsOf(topic, now), done -> {});
+              cursor,
+              () -> System.nanoTime() - deadlineNanos > 0,
+              groupCollector(topic, now),
+              done -> {});
       if (read == End.LIMIT) {
-        ordinary.put(topic, true);
+        ordinaryTopics.put(topic, true);
       } else if (read == End.DONE) {
-        searched.put(topic, now);
+        searchedExtentsByTopic.put(topic, now);
       }
       return read != End.TIMEOUT;
     } catch (RuntimeException failure) {
@@ -116,29 +122,29 @@ final class GroupSearch {
    * Returns a visitor that records the group of each dead letter, and stops the read if the topic
    * turns out to be an ordinary one.
    */
-  private Predicate<Delivery> groupsOf(String topic, Extent extent) {
-    AtomicBoolean letters = new AtomicBoolean(named.contains(topic));
+  private Predicate<Delivery> groupCollector(String topic, Extent extent) {
+    AtomicBoolean letters = new AtomicBoolean(namedDeadLetterTopics.contains(topic));
     return record -> {
       Received message = record.asReceived();
-      extent.oldest.putIfAbsent(record.lane(), message.origin());
+      extent.oldestByLane.putIfAbsent(record.lane(), message.origin());
       if (Watermark.is(message)) {
         return true; // also skips the mark of a settled letter, whose group does not exist
       }
       String group = record.headers().get(DeadLetterHeaders.GROUP);
       if (group != null) {
         letters.set(true);
-        if (!group.isBlank() && found.size() <= Topology.MAX) {
-          found.add(new Group(topic, group));
+        if (!group.isBlank() && foundGroups.size() <= Topology.MAX_ENTRIES) {
+          foundGroups.add(new Group(topic, group));
         }
       }
       return letters.get();
     };
   }
 
-  private void probe(BrokerAdmin admin, Group group) {
+  private void probeBrowsability(BrokerAdmin admin, Group group) {
     try (BacklogCursor cursor =
         admin.browse(group.topic(), ReplayBuilder.reader(group.name())).orElse(null)) {
-      browsable.put(group, cursor != null);
+      browsableByGroup.put(group, cursor != null);
     } catch (RuntimeException failure) {
       if (!Broker.isRefusal(failure)) {
         throw failure;
@@ -148,6 +154,6 @@ final class GroupSearch {
 
   /** Whether it is known that reading these dead letters does not count as their delivery. */
   boolean isBrowsable(Group group) {
-    return browsable.getOrDefault(group, false);
+    return browsableByGroup.getOrDefault(group, false);
   }
 }

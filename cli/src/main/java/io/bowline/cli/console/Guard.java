@@ -18,32 +18,32 @@ abstract class Guard {
   abstract String link();
 
   /** The prefix of the path of every page; it does not end with a slash. */
-  abstract String root();
+  abstract String rootPath();
 
   /**
    * Checks a request before anything of it is read.
    *
-   * @return the answer, unless the request is for a page below the {@link #root}
+   * @return the answer, unless the request is for a page below the {@link #rootPath}
    * @throws Refusal if it is not admitted
    */
   abstract Optional<Response> admit(HttpExchange exchange);
 
   /** The name of an admitted request's user, for the log of changes. */
-  abstract String user(HttpExchange exchange);
+  abstract String userName(HttpExchange exchange);
 
   /** A value that cannot be guessed. */
-  static String secret() {
+  static String randomSecret() {
     byte[] bytes = new byte[SECRET_BYTES];
     RANDOM.nextBytes(bytes);
     return HexFormat.of().formatHex(bytes);
   }
 
   /** Compares two secrets in a time that does not depend on where they differ. */
-  static boolean matches(String expected, String given) {
+  static boolean constantTimeEquals(String expected, String given) {
     return MessageDigest.isEqual(expected.getBytes(UTF_8), given.getBytes(UTF_8));
   }
 
-  static boolean reads(HttpExchange exchange) {
+  static boolean isGetRequest(HttpExchange exchange) {
     return exchange.getRequestMethod().equals("GET");
   }
 
@@ -53,7 +53,7 @@ abstract class Guard {
    */
   static boolean hasOrigin(HttpExchange exchange, String expected) {
     String origin = exchange.getRequestHeaders().getFirst("Origin");
-    return origin == null ? reads(exchange) : origin.equals(expected);
+    return origin == null ? isGetRequest(exchange) : origin.equals(expected);
   }
 
   /** Whether the browser reports that a page of another origin has caused the request. */
@@ -62,7 +62,7 @@ abstract class Guard {
     return site != null && !site.equals("same-origin") && !site.equals("none");
   }
 
-  static Refusal foreign() {
+  static Refusal foreignOriginRefusal() {
     return new Refusal(403, "The request did not come from a page of the console.");
   }
 }

@@ -22,21 +22,21 @@ record History(List<Sample> samples, @Nullable Backlog backlog, String problem) 
   static final History EMPTY = new History(List.of(), null, "");
 
   /** One count of a backlog. The number of messages is negative if the count failed. */
-  record Sample(Instant at, long messages) {
-    boolean failed() {
+  record Sample(Instant countedAt, long messages) {
+    boolean isFailure() {
       return messages < 0;
     }
   }
 
-  History counted(Instant at, Backlog now) {
-    return new History(and(new Sample(at, now.messages())), now, "");
+  History withCount(Instant at, Backlog now) {
+    return new History(samplesWith(new Sample(at, now.messages())), now, "");
   }
 
-  History failed(Instant at, String why) {
-    return new History(and(new Sample(at, -1)), backlog, why);
+  History withFailure(Instant at, String why) {
+    return new History(samplesWith(new Sample(at, -1)), backlog, why);
   }
 
-  private List<Sample> and(Sample next) {
+  private List<Sample> samplesWith(Sample next) {
     return Stream.concat(samples.stream(), Stream.of(next))
         .skip(Math.max(0, samples.size() + 1 - MAX_SAMPLES))
         .toList();
@@ -44,20 +44,21 @@ record History(List<Sample> samples, @Nullable Backlog backlog, String problem) 
 
   /** Whether the last count succeeded. */
   boolean isCurrent() {
-    return !samples.isEmpty() && !samples.get(samples.size() - 1).failed();
+    return !samples.isEmpty() && !samples.get(samples.size() - 1).isFailure();
   }
 
   /** The change per second over the last twelve counts, or those since a failure. */
-  double rate() {
+  double growthPerSecond() {
     int last = samples.size() - 1;
     int first = last;
-    while (first > Math.max(0, last - 12) && !samples.get(first - 1).failed()) {
+    while (first > Math.max(0, last - 12) && !samples.get(first - 1).isFailure()) {
       first--;
     }
     if (!isCurrent() || first == last) {
       return 0;
     }
-    long millis = Duration.between(samples.get(first).at, samples.get(last).at).toMillis();
+    long millis =
+        Duration.between(samples.get(first).countedAt, samples.get(last).countedAt).toMillis();
     return (samples.get(last).messages - samples.get(first).messages)
         * 1_000.0
         / Math.max(1, millis);

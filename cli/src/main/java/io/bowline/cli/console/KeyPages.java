@@ -38,7 +38,7 @@ final class KeyPages {
   }
 
   /** Reads the groups that have stored keys: one list for each store that has answered. */
-  private List<List<OfGroup>> read(Page page) {
+  private List<List<OfGroup>> readAllKeys(Page page) {
     return stores.all().stream()
         .filter(Stores.Opened::isSql)
         .flatMap(
@@ -48,14 +48,14 @@ final class KeyPages {
                   .read(
                       store.backend(),
                       List.of("keys", topics),
-                      Page.FRESH,
-                      () -> read(store, topics))
+                      Page.DEFAULT_CACHE_TIME,
+                      () -> readKeysOfStore(store, topics))
                   .stream();
             })
         .toList();
   }
 
-  private static List<OfGroup> read(Stores.Opened store, List<String> topics) {
+  private static List<OfGroup> readKeysOfStore(Stores.Opened store, List<String> topics) {
     RetryStore retries = JdbcRetryStore.in(store.store().database());
     List<OfGroup> all = new ArrayList<>();
     for (String topic : topics) {
@@ -72,33 +72,34 @@ final class KeyPages {
     return all;
   }
 
-  Map<String, Object> tile(Page page) {
+  Map<String, Object> overviewTile(Page page) {
     Tile tile = new Tile(page);
-    List<List<OfGroup>> answers = read(page);
+    List<List<OfGroup>> answers = readAllKeys(page);
     List<StoredKeys.Summary> all =
         answers.stream().flatMap(List::stream).map(OfGroup::summary).toList();
     long parked = all.stream().mapToLong(StoredKeys.Summary::parked).sum();
     long waiting = all.stream().mapToLong(StoredKeys.Summary::keys).sum() - parked;
     return answers.isEmpty()
-        ? tile.unknown("Parked keys", "/keys", "no retry store")
-        : tile.problems("Parked keys", "/keys", parked, Shown.number(waiting) + " waiting");
+        ? tile.unknownCountModel("Parked keys", "/keys", "no retry store")
+        : tile.problemCountModel(
+            "Parked keys", "/keys", parked, Shown.formatNumber(waiting) + " waiting");
   }
 
-  View index(Page page) {
-    page.live();
-    List<List<OfGroup>> answers = read(page);
+  View indexView(Page page) {
+    page.enableAutoRefresh();
+    List<List<OfGroup>> answers = readAllKeys(page);
     return new View(
         "keys",
         "Waiting and parked keys",
         View.model(
             "stored", !answers.isEmpty(),
             "groups",
-                answers.stream().flatMap(List::stream).map(one -> group(page, one)).toList()));
+                answers.stream().flatMap(List::stream).map(one -> groupModel(page, one)).toList()));
   }
 
-  private static Map<String, Object> group(Page page, OfGroup one) {
+  private static Map<String, Object> groupModel(Page page, OfGroup one) {
     StoredKeys.Summary summary = one.summary;
-    return one.group.model(
+    return one.group.toModel(
         "rawTopic",
         one.group.topic(),
         "rawGroup",
@@ -108,75 +109,83 @@ final class KeyPages {
         "summary",
         "%s with %s, %s parked"
             .formatted(
-                Shown.count(summary.keys(), "key"),
-                Shown.count(summary.messages(), "message"),
-                Shown.number(summary.parked())),
+                Shown.formatCount(summary.keys(), "key"),
+                Shown.formatCount(summary.messages(), "message"),
+                Shown.formatNumber(summary.parked())),
         "overdue",
         summary.overdue().toMinutes() == 0 ? null : Spans.shown(summary.overdue()),
         "cut",
-        one.keys.size() < summary.keys() ? Shown.number(one.keys.size()) : null,
+        one.keys.size() < summary.keys() ? Shown.formatNumber(one.keys.size()) : null,
         "keys",
-        one.keys.stream().map(key -> row(page, one.store, one.group, key)).toList());
+        one.keys.stream().map(key -> keyRow(page, one.store, one.group, key)).toList());
   }
 
-  private static Map<String, Object> row(
+  private static Map<String, Object> keyRow(
       Page page, Stores.Opened store, Group group, StoredKey key) {
     return View.model(
-        "key", Shown.name(key.key().orElse(null)),
+        "key", Shown.formatName(key.key().orElse(null)),
         "parked", key.isParked(),
         "running", key.running(),
-        "due", key.due().filter(at -> !key.running()).map(Shown::time).orElse(null),
-        "messages", Shown.number(key.messages()),
+        "due", key.due().filter(at -> !key.running()).map(Shown::timeModel).orElse(null),
+        "messages", Shown.formatNumber(key.messages()),
         "attempts", key.attempts(),
-        "since", Shown.time(key.since()),
-        "reason", page.shown.text(key.reason()),
-        "link", key.key().map(name -> link("/keys/key", store, group, name)).orElse(null));
+        "since", Shown.timeModel(key.since()),
+        "reason", page.formatter.formatLine(key.reason()),
+        "link", key.key().map(name -> linkToKey("/keys/key", store, group, name)).orElse(null));
   }
 
-  private static Link link(String path, Stores.Opened store, Group group, String key) {
-    return group.link(path).with("store", store.index()).with("key", key);
+  private static Link linkToKey(String path, Stores.Opened store, Group group, String key) {
+    return group.link(path).withParameter("store", store.index()).withParameter("key", key);
   }
 
-  private static StoredKeys keys(Stores.Opened store, Group group) {
+  private static StoredKeys openStoredKeys(Stores.Opened store, Group group) {
     return JdbcRetryStore.in(store.store().database()).keys(group.topic(), group.name());
   }
 
-  View key(Page page) {
-    Stores.Opened store = stores.of(page.parameters);
+  View keyView(Page page) {
+    Stores.Opened store = stores.selectedBy(page.parameters);
     Group group = Group.of(page.parameters);
-    String key = page.parameters.any("key");
+    String key = page.parameters.requiredAllowingBlank("key");
     Supplier<Optional<Map<String, Object>>> question =
-        () -> keys(store, group).find(key).map(found -> details(page, store, group, key, found));
+        () ->
+            openStoredKeys(store, group)
+                .find(key)
+                .map(found -> keyDetailsModel(page, store, group, key, found));
     Optional<Map<String, Object>> found =
-        page.read(store.backend(), List.of("key", group, key), Page.FRESH, question)
+        page.read(store.backend(), List.of("key", group, key), Page.DEFAULT_CACHE_TIME, question)
             .flatMap(one -> one);
-    return new View("key", "Key " + Shown.name(key), group.model("found", found.orElse(null)));
+    return new View(
+        "key", "Key " + Shown.formatName(key), group.toModel("found", found.orElse(null)));
   }
 
-  private static Map<String, Object> details(
+  private static Map<String, Object> keyDetailsModel(
       Page page, Stores.Opened store, Group group, String key, StoredKey found) {
     List<Map<String, Object>> messages = new ArrayList<>();
-    for (StoredMessage stored : keys(store, group).messages(key, MAX_MESSAGES)) {
+    for (StoredMessage stored : openStoredKeys(store, group).messages(key, MAX_MESSAGES)) {
       Received message = stored.message();
       Map<String, Object> model =
-          page.shown.message(message.headers(), stored.editedBody().orElse(message.body()));
-      model.put("id", Shown.name(message.id()));
+          page.formatter.messageModel(
+              message.headers(), stored.editedBody().orElse(message.body()));
+      model.put("id", Shown.formatName(message.id()));
       if (found.isParked() && messages.isEmpty()) {
-        model.put("correct", link("/keys/edit", store, group, key).with("id", message.id()));
+        model.put(
+            "correct",
+            linkToKey("/keys/edit", store, group, key).withParameter("id", message.id()));
       }
       messages.add(model);
     }
-    Map<String, Object> model = row(page, store, group, found);
+    Map<String, Object> model = keyRow(page, store, group, found);
     model.put("first", messages);
     model.put("more", found.messages() > messages.size());
-    model.put("retry", link("/keys/retry", store, group, key));
-    model.put("skip", link("/keys/skip", store, group, key).with("id", found.messageId()));
+    model.put("retry", linkToKey("/keys/retry", store, group, key));
+    model.put(
+        "skip", linkToKey("/keys/skip", store, group, key).withParameter("id", found.messageId()));
     return model;
   }
 
-  Plan.Request retry(Parameters given) {
-    String key = given.any("key");
-    return request(
+  Plan.Request retryRequest(Parameters given) {
+    String key = given.requiredAllowingBlank("key");
+    return changeRequest(
         given,
         repair -> repair.retry(key),
         (found, change) ->
@@ -184,44 +193,44 @@ final class KeyPages {
                 "Retry",
                 found.messages(),
                 "Key %s is due now, and its first message gets all its attempts again."
-                    .formatted(Shown.name(key)),
+                    .formatted(Shown.formatName(key)),
                 change));
   }
 
-  Plan.Request skip(Parameters given) {
-    String key = given.any("key");
-    String id = given.any("id");
+  Plan.Request skipRequest(Parameters given) {
+    String key = given.requiredAllowingBlank("key");
+    String id = given.requiredAllowingBlank("id");
     String effect =
         "Message %s goes to the dead letters, and key %s continues with its later messages."
-            .formatted(Shown.name(id), Shown.name(key));
-    return request(
+            .formatted(Shown.formatName(id), Shown.formatName(key));
+    return changeRequest(
         given,
         repair -> repair.skip(key, id),
         (found, change) -> Plan.of("Skip", 1, effect, change));
   }
 
-  Plan.Request edit(Parameters given) {
-    String key = given.any("key");
-    String id = given.any("id");
-    byte[] body = given.body();
+  Plan.Request editRequest(Parameters given) {
+    String key = given.requiredAllowingBlank("key");
+    String id = given.requiredAllowingBlank("id");
+    byte[] body = given.editedBody();
     String effect =
         "Message %s gets this body, and key %s is due now."
-            .formatted(Shown.name(id), Shown.name(key));
-    return request(
+            .formatted(Shown.formatName(id), Shown.formatName(key));
+    return changeRequest(
         given,
         repair -> repair.edit(key, id, body),
-        (found, change) -> Plan.of("Correct and retry", 1, effect, change).body(body));
+        (found, change) -> Plan.of("Correct and retry", 1, effect, change).withBody(body));
   }
 
-  private Plan.Request request(
+  private Plan.Request changeRequest(
       Parameters given,
       Function<KeyRepair, KeyRepair.Outcome> action,
       BiFunction<StoredKey, Supplier<Plan.Result>, Plan> plan) {
-    Stores.Opened store = stores.of(given);
+    Stores.Opened store = stores.selectedBy(given);
     Group group = Group.of(given);
-    String key = given.any("key");
+    String key = given.requiredAllowingBlank("key");
     String absent = "Key %s has no stored message any more".formatted(key);
-    StoredKeys keys = keys(store, group);
+    StoredKeys keys = openStoredKeys(store, group);
     Function<Operator, Plan.Result> run =
         operator -> {
           KeyRepair.Outcome outcome =
@@ -230,7 +239,7 @@ final class KeyPages {
           if (outcome.refusal() != null) {
             throw new IllegalStateException(outcome.refusal());
           }
-          return Plan.Result.of(Shown.name("Key %s is %s.".formatted(key, outcome.effect())));
+          return Plan.Result.of(Shown.formatName("Key %s is %s.".formatted(key, outcome.effect())));
         };
     return new Plan.Request(
         new Link("/keys"),
@@ -245,7 +254,8 @@ final class KeyPages {
                   throw new IllegalStateException(
                       "Key %s waits for another message by now: look at it again".formatted(key));
                 }
-                if (found.isParked() && !failure(now).equals(failure(found))) {
+                if (found.isParked()
+                    && !failureFingerprint(now).equals(failureFingerprint(found))) {
                   throw new IllegalStateException(
                       "Key %s was tried again meanwhile: look at it again".formatted(key));
                 }
@@ -254,7 +264,7 @@ final class KeyPages {
         });
   }
 
-  private static List<Object> failure(StoredKey key) {
+  private static List<Object> failureFingerprint(StoredKey key) {
     return List.of(key.due(), key.attempts(), key.reason());
   }
 }

@@ -29,7 +29,7 @@ final class LetterChanges {
   /** The most letters of one confirmation, since their ids are kept in memory. */
   static final int MAX_LETTERS = 25_000;
 
-  private static final Map<Fate, String> STAYS =
+  private static final Map<Fate, String> SKIP_REASONS_BY_FATE =
       Map.of(
           Fate.REPLAYED_TOO_OFTEN,
               "replayed too often; use bowline dead-letters replay --max-replays",
@@ -41,21 +41,21 @@ final class LetterChanges {
 
   /** A replay or a discard, or its dry run. It passes on the id of each letter that it takes. */
   private interface Run {
-    Outcome on(ReplayBuilder selected, Consumer<String> ids);
+    Outcome applyTo(ReplayBuilder selected, Consumer<String> ids);
   }
 
-  private record Outcome(long letters, String done, List<String> warnings) {}
+  private record Outcome(long letterCount, String pastTenseVerb, List<String> warnings) {}
 
   /** The letters that a dry run took. */
   private static final class Selected {
-    private final Set<Failure> taken = new HashSet<>();
-    private int lastMark;
-    @Nullable String reason;
+    private final Set<Failure> selectedFailures = new HashSet<>();
+    private int lastFingerprint;
+    @Nullable String firstReason;
 
     /** A message keeps its id when it fails again, but not its time and its number of replays. */
-    private record Failure(String id, int mark) {}
+    private record Failure(String id, int fingerprint) {}
 
-    private static int mark(Received letter) {
+    private static int fingerprintOf(Received letter) {
       Map<String, String> headers = letter.headers();
       return Objects.hash(
           headers.get(DeadLetterHeaders.AT), headers.get(DeadLetterHeaders.REPLAYS));
@@ -65,19 +65,21 @@ final class LetterChanges {
      * Remembers a letter's fingerprint, and accepts the letter. A dry run calls this filter for
      * each letter just before it selects it.
      */
-    boolean note(Received letter) {
-      lastMark = mark(letter);
-      reason = reason == null ? letter.headers().get(DeadLetterHeaders.REASON) : reason;
+    boolean recordCandidate(Received letter) {
+      lastFingerprint = fingerprintOf(letter);
+      firstReason =
+          firstReason == null ? letter.headers().get(DeadLetterHeaders.REASON) : firstReason;
       return true;
     }
 
-    void take(String id) {
-      taken.add(new Failure(id, lastMark));
+    void selectLastCandidate(String id) {
+      selectedFailures.add(new Failure(id, lastFingerprint));
     }
 
-    ReplayBuilder in(ReplayBuilder all) {
-      return all.ids(taken.stream().map(Failure::id).collect(Collectors.toSet()))
-          .where(letter -> taken.contains(new Failure(letter.id(), mark(letter))));
+    ReplayBuilder restrictToSelection(ReplayBuilder all) {
+      return all.ids(selectedFailures.stream().map(Failure::id).collect(Collectors.toSet()))
+          .where(
+              letter -> selectedFailures.contains(new Failure(letter.id(), fingerprintOf(letter))));
     }
   }
 
@@ -85,47 +87,61 @@ final class LetterChanges {
     this.letters = letters;
   }
 
-  Plan.Request replay(Parameters given) {
+  Plan.Request replayRequest(Parameters given) {
     Choice choice = Choice.of(given);
-    return request(
-        choice, who -> plan(choice, who, "Replay", toGroup(choice), LetterChanges::replayed));
+    return changeRequest(
+        choice,
+        who ->
+            planChange(
+                choice, who, "Replay", describeReplayEffect(choice), LetterChanges::replayLetters));
   }
 
   /** A person has looked at this letter, so the limit of replays does not apply. */
-  Plan.Request correct(Parameters given) {
-    given.any("id");
+  Plan.Request correctRequest(Parameters given) {
+    given.requiredAllowingBlank("id");
     Choice choice = Choice.of(given);
-    byte[] body = given.body();
-    Run run = (one, ids) -> replayed(one.body(body).maxReplays(Integer.MAX_VALUE), ids);
-    return request(
-        choice, who -> plan(choice, who, "Correct and replay", toGroup(choice), run).body(body));
+    byte[] body = given.editedBody();
+    Run run = (one, ids) -> replayLetters(one.body(body).maxReplays(Integer.MAX_VALUE), ids);
+    return changeRequest(
+        choice,
+        who ->
+            planChange(choice, who, "Correct and replay", describeReplayEffect(choice), run)
+                .withBody(body));
   }
 
-  Plan.Request discard(Parameters given) {
+  Plan.Request discardRequest(Parameters given) {
     Choice choice = Choice.of(given);
     String effect =
         "Removed for good from the dead letters of %s in %s, and never handled."
-            .formatted(Shown.name(choice.group().name()), Shown.name(choice.group().topic()));
-    return request(
-        choice, who -> plan(choice, who, "Discard", effect, LetterChanges::discarded).destroying());
+            .formatted(
+                Shown.formatName(choice.group().name()), Shown.formatName(choice.group().topic()));
+    return changeRequest(
+        choice,
+        who ->
+            planChange(choice, who, "Discard", effect, LetterChanges::discardLetters)
+                .asIrreversible());
   }
 
-  private static String toGroup(Choice choice) {
+  private static String describeReplayEffect(Choice choice) {
     return ("Sent to group %s only, after newer messages of the same keys. Other groups skip a"
             + " replay, unless they use a plain client or an older Bowline.")
-        .formatted(Shown.name(choice.group().name()));
+        .formatted(Shown.formatName(choice.group().name()));
   }
 
-  private static Plan.Request request(Choice choice, Plan.DryRun dryRun) {
+  private static Plan.Request changeRequest(Choice choice, Plan.DryRun dryRun) {
     return new Plan.Request(choice.group().link("/dead-letters/causes"), dryRun);
   }
 
-  private Plan plan(Choice choice, String who, String verb, String effect, Run run) {
+  private Plan planChange(Choice choice, String who, String verb, String effect, Run run) {
     Selected seen = new Selected();
     Outcome dry =
         letters.read(
-            choice, all -> run.on(all.where(seen::note).dryRun().limit(MAX_LETTERS), seen::take));
-    int count = (int) dry.letters;
+            choice,
+            all ->
+                run.applyTo(
+                    all.where(seen::recordCandidate).dryRun().limit(MAX_LETTERS),
+                    seen::selectLastCandidate));
+    int count = (int) dry.letterCount;
     List<String> warnings = new ArrayList<>(dry.warnings);
     if (count == MAX_LETTERS) {
       warnings.add(
@@ -133,14 +149,18 @@ final class LetterChanges {
     }
     Supplier<Plan.Result> change =
         () ->
-            result(
-                letters.change(choice, all -> run.on(seen.in(all).limit(count).by(who), id -> {})),
+            toResult(
+                letters.runUnderGroupLock(
+                    choice,
+                    all ->
+                        run.applyTo(seen.restrictToSelection(all).limit(count).by(who), id -> {})),
                 count);
-    return Plan.of(verb, count, effect + selection(choice, seen.reason), change).warnings(warnings);
+    return Plan.of(verb, count, effect + describeSelection(choice, seen.firstReason), change)
+        .withWarnings(warnings);
   }
 
   /** The id of a cause means nothing to a reader, so the reason of its first letter is shown. */
-  private static String selection(Choice choice, @Nullable String reason) {
+  private static String describeSelection(Choice choice, @Nullable String reason) {
     String key = choice.key() == null ? "" : " with key " + choice.key();
     if (choice.id() != null) {
       return "\nSelected: message " + choice.id() + key;
@@ -151,62 +171,67 @@ final class LetterChanges {
             .formatted(key, Objects.requireNonNullElse(reason, "(no reason)"));
   }
 
-  private static Plan.Result result(Outcome outcome, int confirmed) {
+  private static Plan.Result toResult(Outcome outcome, int confirmed) {
     List<String> warnings = new ArrayList<>(outcome.warnings);
-    if (outcome.letters < confirmed) {
+    if (outcome.letterCount < confirmed) {
       warnings.add(
           "You confirmed %s. Look at the dead letters again."
-              .formatted(Shown.count(confirmed, "message")));
+              .formatted(Shown.formatCount(confirmed, "message")));
     }
     return new Plan.Result(
-        Shown.count(outcome.letters, "message") + " " + outcome.done + ".", warnings);
+        Shown.formatCount(outcome.letterCount, "message") + " " + outcome.pastTenseVerb + ".",
+        warnings);
   }
 
-  private static Outcome replayed(ReplayBuilder selected, Consumer<String> ids) {
+  private static Outcome replayLetters(ReplayBuilder selected, Consumer<String> ids) {
     Consumer<ReplayReport.Entry> note =
         entry -> {
           if (entry.fate() == Fate.REPLAYED) {
             ids.accept(entry.id());
           }
         };
-    ReplayReport report = selected.onlyToGroup().onResult(note).run(DeadLetters.WITHIN);
+    ReplayReport report = selected.onlyToGroup().onResult(note).run(DeadLetters.OPERATION_TIMEOUT);
     List<String> warnings =
-        warnings(
-            DeadLetters.doubt(report.end(), report.complete(), report.trouble()),
+        collectWarnings(
+            DeadLetters.describeIncompleteRead(report.end(), report.complete(), report.trouble()),
             report.losses(),
             report.comesAgain());
     warnings.addAll(report.warnings());
     for (Fate fate : Fate.values()) {
-      if (STAYS.containsKey(fate) && report.count(fate) > 0) {
+      if (SKIP_REASONS_BY_FATE.containsKey(fate) && report.count(fate) > 0) {
         warnings.add(
             "Left out: %s (%s)."
-                .formatted(Shown.count(report.count(fate), "message"), STAYS.get(fate)));
+                .formatted(
+                    Shown.formatCount(report.count(fate), "message"),
+                    SKIP_REASONS_BY_FATE.get(fate)));
       }
     }
     if (report.outOfOrder() > 0) {
       warnings.add(
-          "Out of order; check their keys: " + Shown.count(report.outOfOrder(), "message"));
+          "Out of order; check their keys: " + Shown.formatCount(report.outOfOrder(), "message"));
     }
     return new Outcome(report.replayed(), "replayed", warnings);
   }
 
-  private static Outcome discarded(ReplayBuilder selected, Consumer<String> ids) {
-    DiscardReport report = selected.discard(DeadLetters.WITHIN, ids);
+  private static Outcome discardLetters(ReplayBuilder selected, Consumer<String> ids) {
+    DiscardReport report = selected.discard(DeadLetters.OPERATION_TIMEOUT, ids);
     return new Outcome(
         report.discarded(),
         "discarded",
-        warnings(
-            DeadLetters.doubt(report.end(), report.complete(), report.trouble()),
+        collectWarnings(
+            DeadLetters.describeIncompleteRead(report.end(), report.complete(), report.trouble()),
             report.losses(),
             report.comesAgain()));
   }
 
-  private static List<String> warnings(Optional<String> doubt, List<Loss> losses, long comesAgain) {
+  private static List<String> collectWarnings(
+      Optional<String> doubt, List<Loss> losses, long comesAgain) {
     List<String> warnings = new ArrayList<>();
     doubt.ifPresent(warnings::add);
-    losses.forEach(loss -> warnings.add(DeadLetters.lost(loss)));
+    losses.forEach(loss -> warnings.add(DeadLetters.describeLoss(loss)));
     if (comesAgain > 0) {
-      warnings.add("Not acknowledged, and so listed again: " + Shown.count(comesAgain, "message"));
+      warnings.add(
+          "Not acknowledged, and so listed again: " + Shown.formatCount(comesAgain, "message"));
     }
     return warnings;
   }

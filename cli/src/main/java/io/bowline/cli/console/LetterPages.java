@@ -26,20 +26,20 @@ final class LetterPages {
   private static final int PAGE_SIZE = 50;
   private static final int MAX_PAGES = 1_000_000;
   private static final int CAUSES_ON_INDEX = 10;
-  private static final int REASON_CHARS = 300;
+  private static final int MAX_REASON_CHARS = 300;
 
   /**
    * How long the overview reuses a summary. The time is long because the overview refreshes itself,
    * and a summary reads all dead letters.
    */
-  private static final Duration ON_OVERVIEW = Duration.ofSeconds(30);
+  private static final Duration OVERVIEW_CACHE_TIME = Duration.ofSeconds(30);
 
   private final DeadLetters letters;
   private final Monitor monitor;
   private final Backend broker;
 
   /** The summary of a read of dead letters, and the rows that one page shows of them. */
-  private record Read(DeadLetterSummary summary, List<Map<String, Object>> kept) {}
+  private record Read(DeadLetterSummary summary, List<Map<String, Object>> pageRows) {}
 
   LetterPages(DeadLetters letters, Monitor monitor) {
     this.letters = letters;
@@ -47,38 +47,42 @@ final class LetterPages {
     this.broker = letters.broker.backend;
   }
 
-  private List<Group> groups(Page page, Duration fresh) {
+  private List<Group> findGroups(Page page, Duration cacheTime) {
     Topology topology = monitor.topology(page);
     Optional<GroupSearch.Result> found =
         page.read(
             broker,
             List.of("search", topology.topics(), topology.deadLetters()),
-            fresh,
-            () -> letters.search.search(topology));
-    found.ifPresent(result -> result.omissions().forEach(page::incomplete));
+            cacheTime,
+            () -> letters.groupSearch.search(topology));
+    found.ifPresent(result -> result.omissions().forEach(page::reportIncomplete));
     return found.map(GroupSearch.Result::groups).orElse(List.of());
   }
 
-  private Optional<DeadLetterSummary> summary(Page page, Group group, Duration fresh) {
+  private Optional<DeadLetterSummary> readSummary(Page page, Group group, Duration cacheTime) {
     Choice all = new Choice(group, null, null, null);
     Optional<DeadLetterSummary> summary =
         page.read(
-            broker, all, fresh, () -> letters.read(all, read -> read.summary(DeadLetters.WITHIN)));
-    summary.ifPresent(read -> report(page, read));
+            broker,
+            all,
+            cacheTime,
+            () -> letters.read(all, read -> read.summary(DeadLetters.OPERATION_TIMEOUT)));
+    summary.ifPresent(read -> addReadNotices(page, read));
     return summary;
   }
 
-  private static void report(Page page, DeadLetterSummary read) {
-    DeadLetters.doubt(read.end(), read.complete(), read.trouble()).ifPresent(page::incomplete);
-    read.losses().forEach(loss -> page.lost(DeadLetters.lost(loss)));
+  private static void addReadNotices(Page page, DeadLetterSummary read) {
+    DeadLetters.describeIncompleteRead(read.end(), read.complete(), read.trouble())
+        .ifPresent(page::reportIncomplete);
+    read.losses().forEach(loss -> page.reportLoss(DeadLetters.describeLoss(loss)));
   }
 
   /** The broker's count, which delivers nothing but includes the letters of other groups. */
-  private Optional<Long> queued(Page page, Group group) {
+  private Optional<Long> countQueuedLetters(Page page, Group group) {
     return page.read(
         broker,
         List.of("queued", group),
-        Page.FRESH,
+        Page.DEFAULT_CACHE_TIME,
         () ->
             letters
                 .broker
@@ -87,18 +91,19 @@ final class LetterPages {
                 .messages());
   }
 
-  Map<String, Object> tile(Page page) {
+  Map<String, Object> overviewTile(Page page) {
     Tile tile = new Tile(page);
     long count = 0;
     long causes = 0;
     Map<String, Long> unread = new HashMap<>();
-    for (Group group : groups(page, ON_OVERVIEW)) {
-      if (letters.search.isBrowsable(group)) {
-        Optional<DeadLetterSummary> summary = summary(page, group, ON_OVERVIEW);
+    for (Group group : findGroups(page, OVERVIEW_CACHE_TIME)) {
+      if (letters.groupSearch.isBrowsable(group)) {
+        Optional<DeadLetterSummary> summary = readSummary(page, group, OVERVIEW_CACHE_TIME);
         count += summary.map(DeadLetterSummary::letters).orElse(0L);
         causes += summary.map(read -> read.causes().size()).orElse(0);
       } else {
-        queued(page, group).ifPresent(queued -> unread.merge(group.topic(), queued, Math::max));
+        countQueuedLetters(page, group)
+            .ifPresent(queued -> unread.merge(group.topic(), queued, Math::max));
       }
     }
     long queued = unread.values().stream().mapToLong(Long::longValue).sum();
@@ -106,94 +111,104 @@ final class LetterPages {
         ? Tile.of(
             "Dead letters",
             "/dead-letters",
-            "≈ " + Shown.number(count + queued),
+            "≈ " + Shown.formatNumber(count + queued),
             "counted, not read",
             "bad")
-        : tile.problems("Dead letters", "/dead-letters", count, Shown.count(causes, "cause"));
+        : tile.problemCountModel(
+            "Dead letters", "/dead-letters", count, Shown.formatCount(causes, "cause"));
   }
 
   /**
    * Builds the page of all groups. It reads a group's dead letters only where reading does not
    * count as a delivery.
    */
-  View index(Page page) {
+  View indexView(Page page) {
     List<Map<String, Object>> groups = new ArrayList<>();
-    for (Group group : groups(page, Page.FRESH)) {
+    for (Group group : findGroups(page, Page.DEFAULT_CACHE_TIME)) {
       groups.add(
-          letters.search.isBrowsable(group)
-              ? causes(page, group, CAUSES_ON_INDEX)
-              : group.model(
+          letters.groupSearch.isBrowsable(group)
+              ? causesModel(page, group, CAUSES_ON_INDEX)
+              : group.toModel(
                   "unread", true,
-                  "queued", queued(page, group).map(n -> Shown.count(n, "message")).orElse(null),
+                  "queued",
+                      countQueuedLetters(page, group)
+                          .map(n -> Shown.formatCount(n, "message"))
+                          .orElse(null),
                   "link", group.link("/dead-letters/causes")));
     }
     groups.sort(Comparator.comparing(group -> Boolean.TRUE.equals(group.get("none"))));
     return new View("causes", "Dead letters", View.model("groups", groups, "index", true));
   }
 
-  View causes(Page page) {
+  View causesView(Page page) {
     Map<String, Object> group =
-        causes(page, Group.of(page.parameters), DeadLetterSummary.MAX_CAUSES);
+        causesModel(page, Group.of(page.parameters), DeadLetterSummary.MAX_CAUSES);
     return new View("causes", "Dead letters", View.model("groups", List.of(group)));
   }
 
-  private Map<String, Object> causes(Page page, Group group, int most) {
-    DeadLetterSummary summary = summary(page, group, Page.FRESH).orElse(null);
+  private Map<String, Object> causesModel(Page page, Group group, int maxCauses) {
+    DeadLetterSummary summary = readSummary(page, group, Page.DEFAULT_CACHE_TIME).orElse(null);
     if (summary == null) {
-      return group.model();
+      return group.toModel();
     }
-    List<Cause> causes = summary.causes().stream().limit(most).toList();
+    List<Cause> causes = summary.causes().stream().limit(maxCauses).toList();
     long others = summary.letters() - causes.stream().mapToLong(Cause::letters).sum();
-    return group.model(
+    return group.toModel(
         "count",
-        (summary.complete() ? "" : "at least ") + Shown.count(summary.letters(), "dead letter"),
+        (summary.complete() ? "" : "at least ")
+            + Shown.formatCount(summary.letters(), "dead letter"),
         "any",
         summary.letters() > 0,
         "none",
         summary.letters() == 0 && summary.complete(),
         "causes",
-        causes.stream().map(cause -> cause(page, group, cause, summary.letters())).toList(),
+        causes.stream().map(cause -> causeRow(page, group, cause, summary.letters())).toList(),
         "others",
-        others == 0 ? null : Shown.count(others, "dead letter"),
+        others == 0 ? null : Shown.formatCount(others, "dead letter"),
         "link",
-        group.link(summary.causes().size() > most ? "/dead-letters/causes" : "/dead-letters/list"),
+        group.link(
+            summary.causes().size() > maxCauses ? "/dead-letters/causes" : "/dead-letters/list"),
         "list",
         group.link("/dead-letters/list"));
   }
 
-  private static Map<String, Object> cause(Page page, Group group, Cause cause, long all) {
+  private static Map<String, Object> causeRow(Page page, Group group, Cause cause, long all) {
     Choice choice = new Choice(group, cause.id(), null, null);
-    Map<String, Object> row = actions(choice);
+    Map<String, Object> row = actionLinksModel(choice);
     row.putAll(
         View.model(
             "id", cause.id(),
-            "reason", cause.reason().isBlank() ? "(no reason)" : page.shown.text(cause.reason()),
-            "exception", page.shown.text(cause.exception()),
-            "letters", Shown.number(cause.letters()),
+            "reason",
+                cause.reason().isBlank()
+                    ? "(no reason)"
+                    : page.formatter.formatLine(cause.reason()),
+            "exception", page.formatter.formatLine(cause.exception()),
+            "letters", Shown.formatNumber(cause.letters()),
             "share", Math.max(1, 100 * cause.letters() / all),
-            "first", cause.first().map(Shown::time).orElse(null),
-            "last", cause.last().map(Shown::time).orElse(null),
+            "first", cause.first().map(Shown::timeModel).orElse(null),
+            "last", cause.last().map(Shown::timeModel).orElse(null),
             "link", choice.link("/dead-letters/list")));
     return row;
   }
 
-  private static Map<String, Object> actions(Choice choice) {
+  private static Map<String, Object> actionLinksModel(Choice choice) {
     return choice
         .group()
-        .model(
+        .toModel(
             "replay", choice.link("/dead-letters/replay"),
             "discard", choice.link("/dead-letters/discard"));
   }
 
-  View list(Page page) {
+  View listView(Page page) {
     Choice choice = Choice.of(page.parameters);
-    int number = page.parameters.index("page", MAX_PAGES);
+    int number = page.parameters.parseIndex("page", MAX_PAGES);
     int skipped = number * PAGE_SIZE;
     List<Map<String, Object>> rows =
-        read(page, choice, skipped, PAGE_SIZE + 1, letter -> row(page, choice, letter));
+        readPageRows(
+            page, choice, skipped, PAGE_SIZE + 1, letter -> letterRow(page, choice, letter));
     Link self = choice.link("/dead-letters/list");
     int count = Math.min(PAGE_SIZE, rows.size());
-    Map<String, Object> model = actions(choice);
+    Map<String, Object> model = actionLinksModel(choice);
     model.putAll(
         View.model(
             "rawTopic", choice.group().topic(),
@@ -203,9 +218,12 @@ final class LetterPages {
             "id", choice.id(),
             "any", count > 0,
             "rows", rows.subList(0, count),
-            "range", Shown.number(skipped + 1L) + " to " + Shown.number(skipped + (long) count),
-            "previous", number == 0 ? null : self.with("page", number - 1),
-            "next", rows.size() > PAGE_SIZE ? self.with("page", number + 1) : null,
+            "range",
+                Shown.formatNumber(skipped + 1L)
+                    + " to "
+                    + Shown.formatNumber(skipped + (long) count),
+            "previous", number == 0 ? null : self.withParameter("page", number - 1),
+            "next", rows.size() > PAGE_SIZE ? self.withParameter("page", number + 1) : null,
             "up", choice.group().link("/dead-letters/causes")));
     return new View(
         "letters", choice.cause() == null ? "Dead letters" : "Dead letters of one cause", model);
@@ -215,11 +233,11 @@ final class LetterPages {
    * Reads dead letters, and keeps only those of one page, reduced to the values that the page
    * shows.
    */
-  private List<Map<String, Object>> read(
+  private List<Map<String, Object>> readPageRows(
       Page page,
       Choice choice,
       int skipped,
-      int most,
+      int maxRows,
       Function<Received, Map<String, Object>> view) {
     Supplier<Read> question =
         () -> {
@@ -232,45 +250,52 @@ final class LetterPages {
                 }
               };
           return new Read(
-              letters.read(choice, all -> all.limit(skipped + most).read(DeadLetters.WITHIN, keep)),
+              letters.read(
+                  choice,
+                  all -> all.limit(skipped + maxRows).read(DeadLetters.OPERATION_TIMEOUT, keep)),
               kept);
         };
-    Optional<Read> read = page.read(broker, List.of(choice, skipped, most), Page.FRESH, question);
-    read.ifPresent(done -> report(page, done.summary));
-    return read.map(Read::kept).orElse(List.of());
+    Optional<Read> read =
+        page.read(broker, List.of(choice, skipped, maxRows), Page.DEFAULT_CACHE_TIME, question);
+    read.ifPresent(done -> addReadNotices(page, done.summary));
+    return read.map(Read::pageRows).orElse(List.of());
   }
 
-  private static Map<String, Object> row(Page page, Choice choice, Received letter) {
+  private static Map<String, Object> letterRow(Page page, Choice choice, Received letter) {
     Map<String, String> headers = letter.headers();
     return View.model(
-        "id", Shown.name(letter.id()),
-        "key", Shown.name(letter.key().orElse(null)),
-        "origin", Shown.name(headers.get(DeadLetterHeaders.TOPIC)),
-        "at", LetterFacts.time(letter).map(Shown::time).orElse(null),
-        "attempts", Shown.name(headers.get(DeadLetterHeaders.ATTEMPTS)),
+        "id", Shown.formatName(letter.id()),
+        "key", Shown.formatName(letter.key().orElse(null)),
+        "origin", Shown.formatName(headers.get(DeadLetterHeaders.TOPIC)),
+        "at", LetterFacts.deadLetteredAt(letter).map(Shown::timeModel).orElse(null),
+        "attempts", Shown.formatName(headers.get(DeadLetterHeaders.ATTEMPTS)),
         "reason",
-            UserText.shown(page.shown.text(headers.get(DeadLetterHeaders.REASON)), REASON_CHARS),
+            UserText.truncateAndEscape(
+                page.formatter.formatLine(headers.get(DeadLetterHeaders.REASON)), MAX_REASON_CHARS),
         "link",
             new Choice(choice.group(), choice.cause(), null, letter.id())
                 .link("/dead-letters/letter"));
   }
 
-  View letter(Page page) {
-    String id = page.parameters.any("id");
+  View letterView(Page page) {
+    String id = page.parameters.requiredAllowingBlank("id");
     Choice choice =
         new Choice(Group.of(page.parameters), page.parameters.optional("cause"), null, id);
-    Map<String, Object> model = actions(choice);
+    Map<String, Object> model = actionLinksModel(choice);
     model.put("up", choice.group().link("/dead-letters/causes"));
     model.put("correct", choice.link("/dead-letters/correct"));
-    model.put("letter", read(page, choice, 0, 1, letter -> details(page, choice, letter)));
+    model.put(
+        "letter",
+        readPageRows(page, choice, 0, 1, letter -> letterDetailsModel(page, choice, letter)));
     return new View("letter", "Dead letter", model);
   }
 
-  private static Map<String, Object> details(Page page, Choice choice, Received letter) {
-    Map<String, Object> model = row(page, choice, letter);
-    model.putAll(page.shown.message(letter.headers(), letter.body()));
-    model.put("reason", page.shown.text(letter.headers().get(DeadLetterHeaders.REASON)));
-    model.put("exception", page.shown.text(letter.headers().get(DeadLetterHeaders.EXCEPTION)));
+  private static Map<String, Object> letterDetailsModel(Page page, Choice choice, Received letter) {
+    Map<String, Object> model = letterRow(page, choice, letter);
+    model.putAll(page.formatter.messageModel(letter.headers(), letter.body()));
+    model.put("reason", page.formatter.formatLine(letter.headers().get(DeadLetterHeaders.REASON)));
+    model.put(
+        "exception", page.formatter.formatLine(letter.headers().get(DeadLetterHeaders.EXCEPTION)));
     return model;
   }
 }

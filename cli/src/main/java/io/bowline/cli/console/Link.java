@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 record Link(String target) {
 
   /** A copy with this parameter, unless its value is null. */
-  Link with(String name, @Nullable Object value) {
+  Link withParameter(String name, @Nullable Object value) {
     if (value == null) {
       return this;
     }

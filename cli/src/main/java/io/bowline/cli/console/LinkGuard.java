@@ -12,16 +12,16 @@ import java.util.stream.Stream;
  * Admits only the browser that opened the printed link, on the console's own pages. Thread-safe.
  */
 final class LinkGuard extends Guard {
-  private static final int ROOT_CHARS = 24;
-  private static final String COOKIE = "bowline-console=";
+  private static final int ROOT_PATH_CHARS = 24;
+  private static final String COOKIE_PREFIX = "bowline-console=";
 
   /**
    * Matches a loopback host with any port, since a forwarded port need not be the console's own.
    */
-  private static final Pattern LOOPBACK =
+  private static final Pattern LOOPBACK_HOST =
       Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:[0-9]{1,5})?");
 
-  private final String token = secret();
+  private final String token = randomSecret();
   private final int port;
   private final String operator;
 
@@ -29,7 +29,7 @@ final class LinkGuard extends Guard {
    * Browsers send a cookie to all ports of a host, but only below its path, which other servers
    * cannot guess.
    */
-  private final String root = "/" + secret().substring(0, ROOT_CHARS);
+  private final String rootPath = "/" + randomSecret().substring(0, ROOT_PATH_CHARS);
 
   LinkGuard(int port, String operator) {
     this.port = port;
@@ -42,12 +42,12 @@ final class LinkGuard extends Guard {
   }
 
   @Override
-  String root() {
-    return root;
+  String rootPath() {
+    return rootPath;
   }
 
   @Override
-  String user(HttpExchange exchange) {
+  String userName(HttpExchange exchange) {
     return operator;
   }
 
@@ -56,28 +56,30 @@ final class LinkGuard extends Guard {
     Headers headers = exchange.getRequestHeaders();
     String host = String.join(",", headers.getOrDefault("Host", List.of()));
     // A name of another site that resolves to 127.0.0.1 must not reach the console.
-    if (!LOOPBACK.matcher(host).matches()) {
+    if (!LOOPBACK_HOST.matcher(host).matches()) {
       throw new Refusal(
           403,
           "The console answers only as 127.0.0.1 or localhost. For a proxy, see --public-url.");
     }
     if (!hasOrigin(exchange, "http://" + host)) {
-      throw foreign();
+      throw foreignOriginRefusal();
     }
     String query = exchange.getRequestURI().getRawQuery();
-    if (reads(exchange) && query != null && matches("token=" + token, query)) {
+    if (isGetRequest(exchange) && query != null && constantTimeEquals("token=" + token, query)) {
       exchange
           .getResponseHeaders()
-          .set("Set-Cookie", COOKIE + token + "; Path=" + root + "/; HttpOnly; SameSite=Strict");
-      return Optional.of(Response.redirect(root, new Link("/")));
+          .set(
+              "Set-Cookie",
+              COOKIE_PREFIX + token + "; Path=" + rootPath + "/; HttpOnly; SameSite=Strict");
+      return Optional.of(Response.redirect(rootPath, new Link("/")));
     }
-    if (!hasCookie(headers) || !exchange.getRequestURI().getRawPath().startsWith(root + "/")) {
+    if (!hasCookie(headers) || !exchange.getRequestURI().getRawPath().startsWith(rootPath + "/")) {
       throw new Refusal(
           403, "Open the link that bowline console printed. Each start has a new one.");
     }
     // A page on another local port counts as the same site, so it would get the cookie sent.
     if (isFromOtherPage(exchange)) {
-      throw foreign();
+      throw foreignOriginRefusal();
     }
     return Optional.empty();
   }
@@ -85,6 +87,6 @@ final class LinkGuard extends Guard {
   private boolean hasCookie(Headers headers) {
     return headers.getOrDefault("Cookie", List.of()).stream()
         .flatMap(line -> Stream.of(line.split(";", -1)))
-        .anyMatch(pair -> matches(COOKIE + token, pair.strip()));
+        .anyMatch(pair -> constantTimeEquals(COOKIE_PREFIX + token, pair.strip()));
   }
 }

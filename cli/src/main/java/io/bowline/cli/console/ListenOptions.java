@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 /** Where the console listens, and whom it admits. */
 final class ListenOptions {
   private static final int MAX_PORT = 65_535;
-  private static final String USER_HEADER = "X-Forwarded-User";
+  private static final String DEFAULT_USER_HEADER = "X-Forwarded-User";
 
   @Option(names = "--port", paramLabel = "N", description = "The port; a free one by default.")
   private int port;
@@ -43,7 +43,8 @@ final class ListenOptions {
   @Option(
       names = "--user-header",
       paramLabel = "NAME",
-      description = "The header in which the proxy names the user, " + USER_HEADER + " by default.")
+      description =
+          "The header in which the proxy names the user, " + DEFAULT_USER_HEADER + " by default.")
   private @Nullable String userHeader;
 
   int port() {
@@ -56,7 +57,7 @@ final class ListenOptions {
    *
    * @param operator the name given by {@code --by}
    */
-  Function<ConsoleSettings, Console> starter(@Nullable String operator, Secrets secrets) {
+  Function<ConsoleSettings, Console> consoleStarter(@Nullable String operator, Secrets secrets) {
     if (url == null && secretFile == null && userHeader == null && host.equals(Console.LOOPBACK)) {
       return Console::start;
     }
@@ -69,17 +70,18 @@ final class ListenOptions {
       throw new WrongUsage(
           "Behind a proxy, changes are logged under the name of each user: remove --by");
     }
-    String header = Objects.requireNonNullElse(userHeader, USER_HEADER);
+    String header = Objects.requireNonNullElse(userHeader, DEFAULT_USER_HEADER);
     if (!header.matches("[\\w-]+")
         || header.matches("(?i)(proxy-)?authorization|cookie|" + ProxyGuard.SECRET_HEADER)) {
       throw new WrongUsage(
-          "--user-header must name a header without secrets, such as " + USER_HEADER);
+          "--user-header must name a header without secrets, such as " + DEFAULT_USER_HEADER);
     }
-    Guard guard = new ProxyGuard(checked(url), secretIn(secretFile, secrets), header);
+    Guard guard =
+        new ProxyGuard(requireValidPublicUrl(url), readProxySecret(secretFile, secrets), header);
     return settings -> Console.start(settings, host, bound -> guard);
   }
 
-  private static URI checked(URI url) {
+  private static URI requireValidPublicUrl(URI url) {
     if (url.getHost() == null
         || !url.toString().matches("(?i)https?://[^/@?#]+(/[\\w~-][\\w.~-]*)*/?")) {
       throw new WrongUsage(
@@ -89,7 +91,7 @@ final class ListenOptions {
     return url;
   }
 
-  private static String secretIn(Path file, Secrets secrets) {
+  private static String readProxySecret(Path file, Secrets secrets) {
     String secret;
     try {
       secret = TextFiles.read(file).strip();

@@ -23,45 +23,46 @@ final class Monitor implements AutoCloseable {
   private static final int COUNTS_PER_LISTING = 6;
 
   private final Broker broker;
-  private final ConsoleSettings.Named named;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-console-monitor"));
-  private final CompletableFuture<Boolean> started = new CompletableFuture<>();
+  private final ConsoleSettings.Named configuredNames;
+  private final ScheduledExecutorService scheduler =
+      Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-console-monitor"));
+  private final CompletableFuture<Boolean> firstCountDone = new CompletableFuture<>();
   private volatile Topology topology;
   private volatile Map<Group, History> histories = Map.of();
-  private volatile @Nullable String trouble;
+  private volatile @Nullable String lastBrokerFailure;
   private int countsSinceListing;
 
-  Monitor(Broker broker, ConsoleSettings.Named named) {
+  Monitor(Broker broker, ConsoleSettings.Named configuredNames) {
     this.broker = broker;
-    this.named = named;
-    this.topology = Topology.named(named);
+    this.configuredNames = configuredNames;
+    this.topology = Topology.fromConfiguredNames(configuredNames);
   }
 
-  void start(Duration every) {
-    var unused = Threads.repeat(thread, Duration.ZERO, every, this::count);
+  void start(Duration interval) {
+    var unused = Threads.repeat(scheduler, Duration.ZERO, interval, this::countAllBacklogs);
   }
 
-  private void count() {
+  private void countAllBacklogs() {
     Map<Group, History> next = new LinkedHashMap<>();
     try {
       BrokerAdmin admin = broker.admin();
       boolean listing = countsSinceListing == 0 || topology.groups().isEmpty();
       if (listing) {
-        topology = Topology.of(admin, named);
+        topology = Topology.readFromBroker(admin, configuredNames);
       }
-      topology.groups().forEach(group -> next.put(group, counted(admin, group, listing)));
+      topology.groups().forEach(group -> next.put(group, countBacklog(admin, group, listing)));
       countsSinceListing = (countsSinceListing + 1) % COUNTS_PER_LISTING;
-      trouble = null;
+      lastBrokerFailure = null;
     } catch (RuntimeException away) {
-      histories.forEach((group, history) -> next.put(group, history.failed(Instant.now(), "")));
-      trouble = Objects.requireNonNullElse(away.getMessage(), away.toString());
+      histories.forEach(
+          (group, history) -> next.put(group, history.withFailure(Instant.now(), "")));
+      lastBrokerFailure = Objects.requireNonNullElse(away.getMessage(), away.toString());
     }
     histories = next;
-    started.complete(true);
+    firstCountDone.complete(true);
   }
 
-  private History counted(BrokerAdmin admin, Group group, boolean withAge) {
+  private History countBacklog(BrokerAdmin admin, Group group, boolean withAge) {
     History history = histories.getOrDefault(group, History.EMPTY);
     try {
       Backlog now =
@@ -72,17 +73,17 @@ final class Monitor implements AutoCloseable {
       if (!withAge && now.messages() > 0 && now.age().isEmpty() && before != null) {
         now = before.age().map(now::age).orElse(now);
       }
-      return history.counted(Instant.now(), now);
+      return history.withCount(Instant.now(), now);
     } catch (RuntimeException failure) {
       // One topic without a leader must not hide the others.
-      if (!Broker.isRefusal(failure) && !answers(admin)) {
+      if (!Broker.isRefusal(failure) && !isBrokerReachable(admin)) {
         throw failure;
       }
-      return history.failed(Instant.now(), String.valueOf(failure.getMessage()));
+      return history.withFailure(Instant.now(), String.valueOf(failure.getMessage()));
     }
   }
 
-  private static boolean answers(BrokerAdmin admin) {
+  private static boolean isBrokerReachable(BrokerAdmin admin) {
     try {
       var unused = admin.topics();
       return true;
@@ -93,12 +94,12 @@ final class Monitor implements AutoCloseable {
 
   /** The topics and groups as they were last seen. The page says if some may be missing. */
   Topology topology(Page page) {
-    if (page.await(started).isEmpty()) {
-      page.loading();
+    if (page.await(firstCountDone).isEmpty()) {
+      page.markLoading();
       return topology;
     }
     Topology known = topology;
-    known.omissions().forEach(page::incomplete);
+    known.omissions().forEach(page::reportIncomplete);
     return known;
   }
 
@@ -110,17 +111,18 @@ final class Monitor implements AutoCloseable {
    * Adds a notice to the page if the broker did not answer the last count. Returns the state of the
    * connection, for the page's frame.
    */
-  String report(Page page) {
-    String failure = trouble;
+  String reportConnectionState(Page page) {
+    String failure = lastBrokerFailure;
     if (failure != null) {
-      page.cutOff(broker.backend, failure.replaceFirst("\\.?$", ". Trying again."));
+      page.reportBrokerUnreachable(
+          broker.backend, failure.replaceFirst("\\.?$", ". Trying again."));
       return "cut off";
     }
-    return started.isDone() ? "connected" : "connecting";
+    return firstCountDone.isDone() ? "connected" : "connecting";
   }
 
   @Override
   public void close() {
-    thread.shutdownNow();
+    scheduler.shutdownNow();
   }
 }

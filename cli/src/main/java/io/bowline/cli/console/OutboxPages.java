@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /** The pages and changes of outboxes. Thread-safe. */
 final class OutboxPages {
   private static final int MAX_OUTBOXES = 50;
-  private static final int MAX_PARKED = 200;
-  private static final int MAX_SCHEDULED = 20;
-  private static final int MAX_COUNTED = 100_000;
+  private static final int MAX_PARKED_KEYS = 200;
+  private static final int MAX_SCHEDULED_SHOWN = 20;
+  private static final int MAX_SCHEDULED_COUNTED = 100_000;
   private static final int MAX_MESSAGES = 5;
 
   private final Stores stores;
@@ -40,30 +40,36 @@ final class OutboxPages {
       String name,
       Pending pending,
       List<Parked> parked,
-      @Nullable Later later) {}
+      @Nullable Later scheduled) {}
 
   /** A summary of the scheduled messages of an outbox. */
-  record Later(long count, Duration overdue, List<Scheduled> first) {}
+  record Later(long count, Duration overdue, List<Scheduled> firstMessages) {}
 
   OutboxPages(Stores stores, String proposedSource) {
     this.stores = stores;
     this.proposedSource = proposedSource;
   }
 
-  List<Outbox> read(Page page) {
+  List<Outbox> readAllOutboxes(Page page) {
     List<Outbox> all = new ArrayList<>();
     for (Stores.Opened store : stores.databases()) {
       List<Outbox> found =
-          page.read(store.backend(), "outboxes", Page.FRESH, () -> read(store)).orElse(List.of());
+          page.read(
+                  store.backend(),
+                  "outboxes",
+                  Page.DEFAULT_CACHE_TIME,
+                  () -> readOutboxesOfStore(store))
+              .orElse(List.of());
       if (found.size() == MAX_OUTBOXES) {
-        page.incomplete("Only the first %d outboxes of a store are shown.".formatted(MAX_OUTBOXES));
+        page.reportIncomplete(
+            "Only the first %d outboxes of a store are shown.".formatted(MAX_OUTBOXES));
       }
       all.addAll(found);
     }
     return all;
   }
 
-  private static List<Outbox> read(Stores.Opened store) {
+  private static List<Outbox> readOutboxesOfStore(Stores.Opened store) {
     Outboxes outboxes = store.store().outboxes();
     return outboxes.names(MAX_OUTBOXES).stream()
         .map(name -> outboxes.open(name, null))
@@ -73,15 +79,17 @@ final class OutboxPages {
                     store,
                     one.name(),
                     one.pending(),
-                    one.parked(MAX_PARKED),
-                    one instanceof JdbcOutbox sql ? later(sql.scheduling()) : null))
+                    one.parked(MAX_PARKED_KEYS),
+                    one instanceof JdbcOutbox sql ? readScheduled(sql.scheduling()) : null))
         .toList();
   }
 
-  private static @Nullable Later later(JdbcOutbox outbox) {
+  private static @Nullable Later readScheduled(JdbcOutbox outbox) {
     try {
       return new Later(
-          outbox.countScheduled(MAX_COUNTED), outbox.overdue(), outbox.scheduled(MAX_SCHEDULED));
+          outbox.countScheduled(MAX_SCHEDULED_COUNTED),
+          outbox.overdue(),
+          outbox.scheduled(MAX_SCHEDULED_SHOWN));
     } catch (UnreadableTable failure) {
       if (failure.isMissing()) {
         return null;
@@ -90,127 +98,138 @@ final class OutboxPages {
     }
   }
 
-  Map<String, Object> tile(Page page) {
+  Map<String, Object> overviewTile(Page page) {
     Tile tile = new Tile(page);
-    List<Outbox> all = read(page);
+    List<Outbox> all = readAllOutboxes(page);
     long parked = all.stream().mapToLong(one -> one.pending.parked()).sum();
     long waiting = all.stream().mapToLong(one -> one.pending.rows()).sum();
     return all.isEmpty()
-        ? tile.unknown("Parked in outbox", "/outbox", "no outbox")
-        : tile.problems("Parked in outbox", "/outbox", parked, Shown.number(waiting) + " unsent");
+        ? tile.unknownCountModel("Parked in outbox", "/outbox", "no outbox")
+        : tile.problemCountModel(
+            "Parked in outbox", "/outbox", parked, Shown.formatNumber(waiting) + " unsent");
   }
 
-  View index(Page page) {
-    page.live();
+  View indexView(Page page) {
+    page.enableAutoRefresh();
     return new View(
         "outboxes",
         "Outbox",
-        View.model("outboxes", read(page).stream().map(one -> outbox(page, one)).toList()));
+        View.model(
+            "outboxes",
+            readAllOutboxes(page).stream().map(one -> outboxModel(page, one)).toList()));
   }
 
-  private static Map<String, Object> outbox(Page page, Outbox one) {
+  private static Map<String, Object> outboxModel(Page page, Outbox one) {
     Pending pending = one.pending;
     return View.model(
         "name",
-        Shown.name(one.name),
+        Shown.formatName(one.name),
         "place",
         one.store.backend().name(),
         "waiting",
         (pending.rows() < Pending.MOST_COUNTED ? "" : "at least ")
-            + Shown.count(pending.rows(), "message"),
+            + Shown.formatCount(pending.rows(), "message"),
         "oldest",
         pending.oldest().toSeconds() == 0 ? null : Spans.shown(pending.oldest()),
         "any",
         !one.parked.isEmpty(),
         "cut",
         one.parked.size() < pending.parked()
-            ? one.parked.size() + " of " + Shown.number(pending.parked())
+            ? one.parked.size() + " of " + Shown.formatNumber(pending.parked())
             : null,
         "parked",
-        one.parked.stream().map(key -> row(page, one.store, one.name, key)).toList(),
+        one.parked.stream().map(key -> parkedKeyRow(page, one.store, one.name, key)).toList(),
         "later",
-        one.later == null || one.later.count == 0 ? null : scheduled(one.later));
+        one.scheduled == null || one.scheduled.count == 0 ? null : scheduledModel(one.scheduled));
   }
 
-  private static Map<String, Object> scheduled(Later later) {
+  private static Map<String, Object> scheduledModel(Later later) {
     return View.model(
         "count",
-        (later.count < MAX_COUNTED ? "" : "at least ") + Shown.count(later.count, "message"),
+        (later.count < MAX_SCHEDULED_COUNTED ? "" : "at least ")
+            + Shown.formatCount(later.count, "message"),
         "overdue",
         later.overdue.toMinutes() == 0 ? null : Spans.shown(later.overdue),
         "cut",
-        later.first.size() < later.count ? later.first.size() : null,
+        later.firstMessages.size() < later.count ? later.firstMessages.size() : null,
         "first",
-        later.first.stream()
+        later.firstMessages.stream()
             .map(
                 one ->
                     View.model(
                         "due",
-                        Shown.time(one.due()),
+                        Shown.timeModel(one.due()),
                         "id",
-                        Shown.name(one.messageId()),
+                        Shown.formatName(one.messageId()),
                         "topic",
-                        Shown.name(one.topic()),
+                        Shown.formatName(one.topic()),
                         "key",
-                        Shown.name(one.key())))
+                        Shown.formatName(one.key())))
             .toList());
   }
 
-  private static Map<String, Object> row(
+  private static Map<String, Object> parkedKeyRow(
       Page page, Stores.Opened store, String outbox, Parked key) {
     return View.model(
-        "topic", Shown.name(key.topic()),
-        "key", key.key().isEmpty() ? "(no key)" : Shown.name(key.key()),
+        "topic", Shown.formatName(key.topic()),
+        "key", key.key().isEmpty() ? "(no key)" : Shown.formatName(key.key()),
         "held", key.held(),
-        "since", Shown.time(key.since()),
-        "reason", page.shown.text(key.reason()),
-        "link", link("/outbox/key", store, outbox, key));
+        "since", Shown.timeModel(key.since()),
+        "reason", page.formatter.formatLine(key.reason()),
+        "link", linkToKey("/outbox/key", store, outbox, key));
   }
 
-  private static Link link(String path, Stores.Opened store, String outbox, Parked key) {
+  private static Link linkToKey(String path, Stores.Opened store, String outbox, Parked key) {
     return new Link(path)
-        .with("store", store.index())
-        .with("outbox", outbox)
-        .with("parked", key.token());
+        .withParameter("store", store.index())
+        .withParameter("outbox", outbox)
+        .withParameter("parked", key.token());
   }
 
-  private OutboxRepair repair(Parameters given) {
-    return new OutboxRepair(stores.of(given).store().outboxes(), given.required("outbox"));
+  private OutboxRepair openRepair(Parameters given) {
+    return new OutboxRepair(stores.selectedBy(given).store().outboxes(), given.required("outbox"));
   }
 
-  View key(Page page) {
-    Stores.Opened store = stores.of(page.parameters);
-    OutboxRepair repair = repair(page.parameters);
+  View keyView(Page page) {
+    Stores.Opened store = stores.selectedBy(page.parameters);
+    OutboxRepair repair = openRepair(page.parameters);
     String name = page.parameters.required("outbox");
     String token = page.parameters.required("parked");
     Supplier<Optional<Map<String, Object>>> question =
-        () -> repair.store().findParked(token).map(key -> details(page, store, name, repair, key));
+        () ->
+            repair
+                .store()
+                .findParked(token)
+                .map(key -> keyDetailsModel(page, store, name, repair, key));
     Optional<Map<String, Object>> found =
-        page.read(store.backend(), List.of("parked", name, token), Page.FRESH, question)
+        page.read(
+                store.backend(), List.of("parked", name, token), Page.DEFAULT_CACHE_TIME, question)
             .flatMap(one -> one);
     return new View(
-        "parked", "Parked in outbox " + Shown.name(name), View.model("found", found.orElse(null)));
+        "parked",
+        "Parked in outbox " + Shown.formatName(name),
+        View.model("found", found.orElse(null)));
   }
 
-  private Map<String, Object> details(
+  private Map<String, Object> keyDetailsModel(
       Page page, Stores.Opened store, String name, OutboxRepair repair, Parked key) {
     OutboxRepair.Messages messages = repair.messages(key);
     Function<String, Link> action =
-        path -> link(path, store, name, key).with("id", key.messageId());
+        path -> linkToKey(path, store, name, key).withParameter("id", key.messageId());
     List<Map<String, Object>> first = new ArrayList<>();
     for (Message message : messages.first().stream().limit(MAX_MESSAGES).toList()) {
-      Map<String, Object> model = page.shown.message(message.headers(), message.body());
-      model.put("id", Shown.name(message.id().orElse(null)));
+      Map<String, Object> model = page.formatter.messageModel(message.headers(), message.body());
+      model.put("id", Shown.formatName(message.id().orElse(null)));
       if (message.id().equals(Optional.of(key.messageId()))) {
         model.put("correct", action.apply("/outbox/correct"));
       }
       first.add(model);
     }
-    Map<String, Object> model = row(page, store, name, key);
+    Map<String, Object> model = parkedKeyRow(page, store, name, key);
     model.putAll(
         View.model(
             "messages",
-            (messages.complete() ? "" : "at least ") + Shown.number(messages.first().size()),
+            (messages.complete() ? "" : "at least ") + Shown.formatNumber(messages.first().size()),
             "first",
             first,
             "more",
@@ -226,42 +245,43 @@ final class OutboxPages {
     return model;
   }
 
-  Plan.Request retry(Parameters given) {
-    OutboxRepair repair = repair(given);
+  Plan.Request retryRequest(Parameters given) {
+    OutboxRepair repair = openRepair(given);
     String token = given.required("parked");
     String source = given.optional("source");
-    return request(
+    return changeRequest(
         who -> {
           Parked key = repair.parked(token);
           repair.retry(key, source, new Operator(who, true));
           OutboxRepair.Messages messages = repair.messages(key);
           Supplier<Plan.Result> change =
               () ->
-                  released(
-                      isAsShown(repair, key) && repair.retry(key, source, new Operator(who, false)),
+                  resultOrFail(
+                      isUnchangedSinceDryRun(repair, key)
+                          && repair.retry(key, source, new Operator(who, false)),
                       "The key is released.");
           String effect =
               "Key %s of topic %s is released: a relay sends its messages in their order."
-                  .formatted(Shown.name(key.key()), Shown.name(key.topic()));
+                  .formatted(Shown.formatName(key.key()), Shown.formatName(key.topic()));
           // A key that was parked by hand may have no message, and must still be released.
           String action =
               "Retry "
                   + (messages.complete() ? "" : "at least ")
-                  + Shown.count(messages.first().size(), "message");
+                  + Shown.formatCount(messages.first().size(), "message");
           List<String> warnings =
               key.held() ? List.of("It was parked by hand: " + key.reason()) : List.of();
           return new Plan(action, effect, warnings, null, false, change);
         });
   }
 
-  Plan.Request drop(Parameters given) {
-    OutboxRepair repair = repair(given);
+  Plan.Request dropRequest(Parameters given) {
+    OutboxRepair repair = openRepair(given);
     String token = given.required("parked");
-    String id = given.any("id");
+    String id = given.requiredAllowingBlank("id");
     String effect =
         "Message %s is deleted: no group receives it, although its change is committed. The later messages of its key are sent."
-            .formatted(Shown.name(id));
-    return request(
+            .formatted(Shown.formatName(id));
+    return changeRequest(
         who -> {
           Parked key = repair.refused(token, id);
           OutboxStore outbox = repair.numberedStore(key, given.optional("source"));
@@ -270,22 +290,22 @@ final class OutboxPages {
                   1,
                   effect,
                   () ->
-                      released(
-                          isAsShown(repair, key) && outbox.drop(token, id, who),
+                      resultOrFail(
+                          isUnchangedSinceDryRun(repair, key) && outbox.drop(token, id, who),
                           "1 message dropped."))
-              .destroying();
+              .asIrreversible();
         });
   }
 
-  Plan.Request correct(Parameters given) {
-    OutboxRepair repair = repair(given);
+  Plan.Request correctRequest(Parameters given) {
+    OutboxRepair repair = openRepair(given);
     String token = given.required("parked");
-    String id = given.any("id");
-    byte[] body = given.body();
+    String id = given.requiredAllowingBlank("id");
+    byte[] body = given.editedBody();
     String effect =
         "Message %s is sent with this body, and then the later messages of its key."
-            .formatted(Shown.name(id));
-    return request(
+            .formatted(Shown.formatName(id));
+    return changeRequest(
         who -> {
           Parked key = repair.refused(token, id);
           OutboxStore outbox = repair.numberedStore(key, given.optional("source"));
@@ -295,23 +315,24 @@ final class OutboxPages {
                   1,
                   effect,
                   () ->
-                      released(
-                          isAsShown(repair, key) && outbox.correct(token, corrected, who),
+                      resultOrFail(
+                          isUnchangedSinceDryRun(repair, key)
+                              && outbox.correct(token, corrected, who),
                           "1 message corrected."))
-              .body(body);
+              .withBody(body);
         });
   }
 
   /** False if the key was parked again since the dry run, even for the same message. */
-  private static boolean isAsShown(OutboxRepair repair, Parked key) {
+  private static boolean isUnchangedSinceDryRun(OutboxRepair repair, Parked key) {
     return repair.parked(key.token()).equals(key);
   }
 
-  private static Plan.Request request(Plan.DryRun dryRun) {
+  private static Plan.Request changeRequest(Plan.DryRun dryRun) {
     return new Plan.Request(new Link("/outbox"), dryRun);
   }
 
-  private static Plan.Result released(boolean done, String summary) {
+  private static Plan.Result resultOrFail(boolean done, String summary) {
     if (!done) {
       throw new IllegalStateException("The key has changed since the dry run: look at it again");
     }

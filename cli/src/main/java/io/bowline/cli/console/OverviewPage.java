@@ -20,13 +20,13 @@ final class OverviewPage {
   }
 
   View view(Page page) {
-    page.live();
-    int doubts = page.doubts();
+    page.enableAutoRefresh();
+    int doubts = page.omissionCount();
     var unused = monitor.topology(page);
-    boolean listed = page.doubts() == doubts;
+    boolean listed = page.omissionCount() == doubts;
     List<Map<String, Object>> groups =
         monitor.histories().entrySet().stream()
-            .map(one -> group(page, one.getKey(), one.getValue()))
+            .map(one -> groupModel(page, one.getKey(), one.getValue()))
             .toList();
     return new View(
         "overview",
@@ -40,20 +40,20 @@ final class OverviewPage {
             listed));
   }
 
-  private static Map<String, Object> group(Page page, Group group, History history) {
+  private static Map<String, Object> groupModel(Page page, Group group, History history) {
     Optional<Backlog> now =
         Optional.ofNullable(history.backlog()).filter(last -> history.isCurrent());
-    double rate = history.rate();
-    return group.model(
-        "messages", now.map(OverviewPage::messages).orElse("–"),
+    double rate = history.growthPerSecond();
+    return group.toModel(
+        "messages", now.map(OverviewPage::formatMessageCount).orElse("–"),
         "rate", Math.abs(rate) < 0.05 ? null : String.format(Locale.ROOT, "%+,.1f/s", rate),
         "growing", rate >= 0.05,
         "age", now.flatMap(Backlog::age).map(Spans::shown).orElse(null),
-        "problem", page.shown.text(now.map(Backlog::heldBack).orElse(history.problem())),
-        "chart", Chart.of(history.samples()));
+        "problem", page.formatter.formatLine(now.map(Backlog::heldBack).orElse(history.problem())),
+        "chart", Chart.toModel(history.samples()));
   }
 
-  private static String messages(Backlog backlog) {
+  private static String formatMessageCount(Backlog backlog) {
     String bound =
         switch (backlog.quality()) {
           case AT_MOST -> backlog.messages() == 0 ? "" : "≤ ";
@@ -61,6 +61,6 @@ final class OverviewPage {
           case ESTIMATE, UNKNOWN -> "≈ ";
           case EXACT -> "";
         };
-    return bound + Shown.number(backlog.messages());
+    return bound + Shown.formatNumber(backlog.messages());
   }
 }

@@ -23,59 +23,59 @@ import java.util.function.Supplier;
  */
 final class Page {
   /** How long an answer is reused by default: 3 s, so that a loading page finds it. */
-  static final Duration FRESH = Duration.ofSeconds(3);
+  static final Duration DEFAULT_CACHE_TIME = Duration.ofSeconds(3);
 
   /** How long a page waits for all its answers together: 1 s. Then it is sent as loading. */
-  private static final Duration WAIT = Duration.ofSeconds(1);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(1);
 
   /** The wait after which a page says that a backend has not answered: 15 s. */
-  private static final Duration SLOW = Duration.ofSeconds(15);
+  private static final Duration SLOW_BACKEND_THRESHOLD = Duration.ofSeconds(15);
 
   final Parameters parameters;
-  final Shown shown;
+  final Shown formatter;
 
-  private final long deadline = System.nanoTime() + WAIT.toNanos();
+  private final long deadlineNanos = System.nanoTime() + MAX_WAIT.toNanos();
   private final Map<Object, Map<String, Object>> notices = new LinkedHashMap<>();
   private final Set<String> remarks = new LinkedHashSet<>();
-  private int doubts;
+  private int omissionCount;
   private boolean loading;
   private boolean outdated;
-  private boolean live;
+  private boolean autoRefresh;
 
-  Page(Parameters parameters, Shown shown) {
+  Page(Parameters parameters, Shown formatter) {
     this.parameters = parameters;
-    this.shown = shown;
+    this.formatter = formatter;
   }
 
   /** Lets the browser fetch the page again every few seconds. */
-  void live() {
-    live = true;
+  void enableAutoRefresh() {
+    autoRefresh = true;
   }
 
   /**
    * The answer of a backend; empty, with a notice on the page, if there is none yet or it failed.
    */
-  <T> Optional<T> read(Backend backend, Object key, Duration fresh, Supplier<T> question) {
-    Backend.Question<T> asked = backend.ask(key, fresh, question);
-    Backend.Answer<T> answer = await(asked.newest()).orElse(null);
+  <T> Optional<T> read(Backend backend, Object key, Duration cacheTime, Supplier<T> question) {
+    Backend.Question<T> asked = backend.queryUnlessCached(key, cacheTime, question);
+    Backend.Answer<T> answer = await(asked.newestAnswer()).orElse(null);
     if (answer == null) {
-      Duration waited = Duration.between(asked.asked(), Instant.now());
-      if (waited.compareTo(SLOW) > 0) {
-        notice(
+      Duration waited = Duration.between(asked.askedAt(), Instant.now());
+      if (waited.compareTo(SLOW_BACKEND_THRESHOLD) > 0) {
+        addNotice(
             backend,
             "warn",
             "Still waiting for " + backend.name(),
             "No complete answer for " + Spans.shown(waited) + ".");
       }
-      answer = asked.earlier();
+      answer = asked.earlierAnswer();
       outdated = true;
     }
     if (answer == null) {
-      loading();
+      markLoading();
       return Optional.empty();
     }
     if (answer.failure() != null) {
-      failed(backend, answer.failure());
+      reportReadFailure(backend, answer.failure());
     }
     return Optional.ofNullable(answer.value());
   }
@@ -86,7 +86,7 @@ final class Page {
    */
   <T> Optional<T> await(CompletableFuture<T> result) {
     try {
-      return Optional.of(result.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
+      return Optional.of(result.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException notYet) {
       return Optional.empty();
     } catch (InterruptedException closing) {
@@ -97,12 +97,13 @@ final class Page {
     }
   }
 
-  private void failed(Backend backend, Throwable failure) {
+  private void reportReadFailure(Backend backend, Throwable failure) {
     if (failure instanceof UnreadableTable table && table.isMissing()) {
-      remarks.add(backend.name() + ": " + shown.text(table.summary()));
+      remarks.add(backend.name() + ": " + formatter.formatLine(table.summary()));
     } else {
-      doubts++;
-      notice(backend, "bad", "Cannot read from " + backend.name(), shown.failure(failure));
+      omissionCount++;
+      addNotice(
+          backend, "bad", "Cannot read from " + backend.name(), formatter.formatFailure(failure));
     }
   }
 
@@ -110,38 +111,38 @@ final class Page {
    * Adds a notice that the broker does not answer. Later failures of the broker add no further
    * notice.
    */
-  void cutOff(Backend broker, String detail) {
-    notice(broker, "bad", "Cut off from " + broker.name(), shown.text(detail));
+  void reportBrokerUnreachable(Backend broker, String detail) {
+    addNotice(broker, "bad", "Cut off from " + broker.name(), formatter.formatLine(detail));
   }
 
   /** Marks the page as loading, because an answer that it needs has not arrived yet. */
-  void loading() {
-    doubts++;
+  void markLoading() {
+    omissionCount++;
     loading = true;
   }
 
   /** Says why the page may lack something. */
-  void incomplete(String why) {
-    doubts++;
-    notice(why, "warn", "Incomplete", shown.text(why));
+  void reportIncomplete(String why) {
+    omissionCount++;
+    addNotice(why, "warn", "Incomplete", formatter.formatLine(why));
   }
 
   /** Reports dead letters that the broker has removed. */
-  void lost(String detail) {
-    notice(detail, "bad", "Lost", shown.text(detail));
+  void reportLoss(String detail) {
+    addNotice(detail, "bad", "Lost", formatter.formatLine(detail));
   }
 
-  private void notice(Object key, String level, String heading, String detail) {
+  private void addNotice(Object key, String level, String heading, String detail) {
     notices.putIfAbsent(key, View.model("level", level, "heading", heading, "detail", detail));
   }
 
   /** How many answers for this page were missing or incomplete so far. */
-  int doubts() {
-    return doubts;
+  int omissionCount() {
+    return omissionCount;
   }
 
   /** The values for the frame of every page. */
-  Map<String, Object> model() {
+  Map<String, Object> frameModel() {
     return View.model(
         "notices",
         List.copyOf(notices.values()),
@@ -150,8 +151,8 @@ final class Page {
         "loading",
         loading,
         "certain",
-        doubts == 0,
+        omissionCount == 0,
         "refresh",
-        loading || outdated ? "1" : live ? "5" : "");
+        loading || outdated ? "1" : autoRefresh ? "5" : "");
   }
 }

@@ -19,7 +19,7 @@ final class Parameters {
   /** The largest form: 1 MiB. */
   static final int MAX_FORM_BYTES = 1 << 20;
 
-  private static final int MAX_COUNT = 32;
+  private static final int MAX_PARAMETERS = 32;
 
   private final Map<String, String> values = new HashMap<>();
 
@@ -37,12 +37,12 @@ final class Parameters {
     if (form.length > MAX_FORM_BYTES) {
       throw new Refusal(413, "The form is larger than 1 MiB. Use the command line.");
     }
-    add(query);
-    add(new String(form, UTF_8));
+    addUrlEncoded(query);
+    addUrlEncoded(new String(form, UTF_8));
   }
 
-  private void add(String encoded) {
-    for (String pair : encoded.split("&", MAX_COUNT)) {
+  private void addUrlEncoded(String encoded) {
+    for (String pair : encoded.split("&", MAX_PARAMETERS)) {
       int equals = pair.indexOf('=');
       if (equals > 0) {
         try {
@@ -63,7 +63,7 @@ final class Parameters {
 
   /** Returns the value of a parameter, and refuses the request if the value is missing or blank. */
   String required(String name) {
-    String value = any(name);
+    String value = requiredAllowingBlank(name);
     if (value.isBlank()) {
       throw new Refusal(400, "The %s must not be empty. Go back and enter it.".formatted(name));
     }
@@ -74,7 +74,7 @@ final class Parameters {
    * Returns the value of a parameter, which may be blank. Refuses the request if the parameter is
    * missing.
    */
-  String any(String name) {
+  String requiredAllowingBlank(String name) {
     String value = values.get(name);
     if (value == null) {
       throw new Refusal(
@@ -84,7 +84,7 @@ final class Parameters {
   }
 
   /** Returns a parameter as a number from 0 to below the bound; 0 if the parameter is missing. */
-  int index(String name, int bound) {
+  int parseIndex(String name, int bound) {
     String value = values.getOrDefault(name, "0");
     if (!value.matches("[0-9]{1,9}") || Integer.parseInt(value) >= bound) {
       throw new Refusal(404, "There is no such %s. Start again from the overview.".formatted(name));
@@ -95,7 +95,7 @@ final class Parameters {
   /**
    * The edited body. Browsers send each line end as CR LF, and only bodies without CR are offered.
    */
-  byte[] body() {
+  byte[] editedBody() {
     return required("body").replace("\r\n", "\n").getBytes(UTF_8);
   }
 }

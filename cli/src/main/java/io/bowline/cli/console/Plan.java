@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param effect what follows from it
  * @param warnings what the operator should know first
  * @param body the new body, if there is one
- * @param destroys whether it cannot be undone
+ * @param irreversible whether it cannot be undone
  * @param change makes the change; null if there is nothing to change
  */
 record Plan(
@@ -20,7 +20,7 @@ record Plan(
     String effect,
     List<String> warnings,
     byte @Nullable [] body,
-    boolean destroys,
+    boolean irreversible,
     @Nullable Supplier<Result> change) {
 
   /** What a change did. Without warnings it is complete. */
@@ -38,24 +38,24 @@ record Plan(
   /**
    * A requested change.
    *
-   * @param back the page that shows its effect
+   * @param backLink the page that shows its effect
    */
-  record Request(Link back, DryRun dryRun) {}
+  record Request(Link backLink, DryRun dryRun) {}
 
   static Plan of(String verb, long messages, String effect, Supplier<Result> change) {
-    String action = verb + " " + Shown.count(messages, "message");
+    String action = verb + " " + Shown.formatCount(messages, "message");
     return new Plan(action, effect, List.of(), null, false, messages == 0 ? null : change);
   }
 
-  Plan warnings(List<String> all) {
-    return new Plan(action, effect, all, body, destroys, change);
+  Plan withWarnings(List<String> all) {
+    return new Plan(action, effect, all, body, irreversible, change);
   }
 
-  Plan body(byte @Nullable [] corrected) {
-    return new Plan(action, effect, warnings, corrected, destroys, change);
+  Plan withBody(byte @Nullable [] corrected) {
+    return new Plan(action, effect, warnings, corrected, irreversible, change);
   }
 
-  Plan destroying() {
+  Plan asIrreversible() {
     return new Plan(action, effect, warnings, body, true, change);
   }
 }

@@ -14,23 +14,23 @@ import java.util.Optional;
 final class ProxyGuard extends Guard {
   static final String SECRET_HEADER = "Bowline-Proxy-Secret";
 
-  private static final String HEALTH = "/health";
+  private static final String HEALTH_PATH = "/health";
   private static final int MAX_NAME_CHARS = 255;
 
   private final String origin;
-  private final String root;
+  private final String rootPath;
   private final String secret;
   private final String userHeader;
 
   ProxyGuard(URI url, String secret, String userHeader) {
-    this.origin = origin(url);
-    this.root = url.getRawPath().replaceFirst("/$", "");
+    this.origin = formatOrigin(url);
+    this.rootPath = url.getRawPath().replaceFirst("/$", "");
     this.secret = secret;
     this.userHeader = userHeader;
   }
 
   /** Formats the origin of a URL as a browser writes it: in lower case, without a default port. */
-  private static String origin(URI url) {
+  private static String formatOrigin(URI url) {
     int usual = url.getScheme().equalsIgnoreCase("https") ? 443 : 80;
     String port = url.getPort() < 0 || url.getPort() == usual ? "" : ":" + url.getPort();
     return (url.getScheme() + "://" + url.getHost() + port).toLowerCase(Locale.ROOT);
@@ -38,25 +38,25 @@ final class ProxyGuard extends Guard {
 
   @Override
   String link() {
-    return origin + root + "/";
+    return origin + rootPath + "/";
   }
 
   @Override
-  String root() {
-    return root;
+  String rootPath() {
+    return rootPath;
   }
 
   @Override
   Optional<Response> admit(HttpExchange exchange) {
     String path = exchange.getRequestURI().getRawPath();
-    if (path.equals(HEALTH) || path.equals(root + HEALTH)) {
+    if (path.equals(HEALTH_PATH) || path.equals(rootPath + HEALTH_PATH)) {
       return Optional.of(Response.of(200, "text/plain", "ok\n"));
     }
-    if (!matches(secret, single(exchange, SECRET_HEADER))) {
+    if (!constantTimeEquals(secret, singleHeaderValue(exchange, SECRET_HEADER))) {
       throw new Refusal(
           403, "The header " + SECRET_HEADER + " is missing or wrong. Use the proxy's address.");
     }
-    String user = user(exchange);
+    String user = userName(exchange);
     if (user.isBlank()
         || user.length() > MAX_NAME_CHARS
         || user.chars().anyMatch(Character::isISOControl)) {
@@ -73,31 +73,32 @@ final class ProxyGuard extends Guard {
               + ", the --public-url.");
     }
     // A login page redirects to the console, and colleagues share links to it.
-    boolean opensPage = reads(exchange) && single(exchange, "Sec-Fetch-Dest").equals("document");
+    boolean opensPage =
+        isGetRequest(exchange) && singleHeaderValue(exchange, "Sec-Fetch-Dest").equals("document");
     if (isFromOtherPage(exchange) && !opensPage) {
-      throw foreign();
+      throw foreignOriginRefusal();
     }
-    if (path.equals(root)) {
-      return Optional.of(Response.redirect(root, new Link("/")));
+    if (path.equals(rootPath)) {
+      return Optional.of(Response.redirect(rootPath, new Link("/")));
     }
-    if (!path.startsWith(root + "/")) {
+    if (!path.startsWith(rootPath + "/")) {
       throw new Refusal(
-          404, "The pages are below " + root + "/. The proxy must pass the path on unchanged.");
+          404, "The pages are below " + rootPath + "/. The proxy must pass the path on unchanged.");
     }
     return Optional.empty();
   }
 
   /** The JDK's server reads each byte of a header as one character. */
   @Override
-  String user(HttpExchange exchange) {
-    return new String(single(exchange, userHeader).getBytes(ISO_8859_1), UTF_8);
+  String userName(HttpExchange exchange) {
+    return new String(singleHeaderValue(exchange, userHeader).getBytes(ISO_8859_1), UTF_8);
   }
 
   /**
    * Returns the only value of a header. It is empty if there are several, since one of them may be
    * the browser's own.
    */
-  private static String single(HttpExchange exchange, String header) {
+  private static String singleHeaderValue(HttpExchange exchange, String header) {
     List<String> values = exchange.getRequestHeaders().getOrDefault(header, List.of());
     return values.size() == 1 ? values.get(0) : "";
   }

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /** An answer of the console. */
 record Response(int status, Map<String, String> headers, byte[] body) {
-  private static final Map<String, String> PROTECTION =
+  private static final Map<String, String> SECURITY_HEADERS =
       Map.of(
           "Content-Security-Policy",
           "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self';"
@@ -36,7 +36,7 @@ record Response(int status, Map<String, String> headers, byte[] body) {
   }
 
   void send(HttpExchange exchange) throws IOException {
-    PROTECTION.forEach(exchange.getResponseHeaders()::set);
+    SECURITY_HEADERS.forEach(exchange.getResponseHeaders()::set);
     headers.forEach(exchange.getResponseHeaders()::set);
     boolean empty = body.length == 0 || exchange.getRequestMethod().equals("HEAD");
     exchange.sendResponseHeaders(status, empty ? -1 : body.length);

@@ -24,8 +24,8 @@ final class Shown {
   /** The most that is shown or edited of a body: 64 KiB. */
   private static final int MAX_BODY_BYTES = 64 << 10;
 
-  private static final int MAX_NAME = 255;
-  private static final int MAX_TEXT = 2_500;
+  private static final int MAX_NAME_CHARS = 255;
+  private static final int MAX_TEXT_CHARS = 2_500;
   private static final int MAX_LINES_CHARS = 10_000;
   private static final int MAX_HEADERS = 200;
 
@@ -36,21 +36,21 @@ final class Shown {
   }
 
   /** A topic, group, key or id. It is not masked, since links have it anyway. */
-  static String name(@Nullable String name) {
-    return name == null ? "" : UserText.shown(name, MAX_NAME);
+  static String formatName(@Nullable String name) {
+    return name == null ? "" : UserText.truncateAndEscape(name, MAX_NAME_CHARS);
   }
 
-  static String number(long number) {
+  static String formatNumber(long number) {
     return String.format(Locale.ROOT, "%,d", number);
   }
 
   /** A number with its noun: {@code 1 message}, {@code 1,200 messages}. */
-  static String count(long number, String noun) {
-    return number(number) + " " + noun + (number == 1 ? "" : "s");
+  static String formatCount(long number, String noun) {
+    return formatNumber(number) + " " + noun + (number == 1 ? "" : "s");
   }
 
   /** Returns the values with which the template {@code time} shows an instant. */
-  static Map<String, Object> time(Instant at) {
+  static Map<String, Object> timeModel(Instant at) {
     Duration ago = Duration.between(at, Instant.now());
     String span = Spans.shown(ago.abs());
     return View.model(
@@ -61,34 +61,36 @@ final class Shown {
   }
 
   /** A reason or an error, on one line. */
-  String text(@Nullable String text) {
-    return text == null ? "" : UserText.shown(withoutSecrets.apply(text), MAX_TEXT);
+  String formatLine(@Nullable String text) {
+    return text == null
+        ? ""
+        : UserText.truncateAndEscape(withoutSecrets.apply(text), MAX_TEXT_CHARS);
   }
 
   /** A text that may have several lines, such as a stack trace. */
-  String lines(String text) {
+  String formatMultiline(String text) {
     String masked = withoutSecrets.apply(text);
     String cut =
         masked.length() > MAX_LINES_CHARS ? masked.substring(0, MAX_LINES_CHARS) + "…" : masked;
-    return cut.replace("\t", "  ").lines().map(UserText::escaped).collect(Collectors.joining("\n"));
+    return cut.replace("\t", "  ").lines().map(UserText::escape).collect(Collectors.joining("\n"));
   }
 
-  List<String> texts(List<String> texts) {
-    return texts.stream().map(this::text).toList();
+  List<String> formatEachLine(List<String> texts) {
+    return texts.stream().map(this::formatLine).toList();
   }
 
-  String failure(Throwable failure) {
-    return text(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+  String formatFailure(Throwable failure) {
+    return formatLine(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
   }
 
   /** An address without its login and its settings. */
-  String address(String address) {
-    return text(
+  String formatAddress(String address) {
+    return formatLine(
         withoutSecrets.apply(address).replaceFirst("//.*@", "//").replaceFirst("[?;].*", ""));
   }
 
   /** Returns the values with which the template {@code message} shows headers and a body. */
-  Map<String, Object> message(Map<String, String> headers, byte[] whole) {
+  Map<String, Object> messageModel(Map<String, String> headers, byte[] whole) {
     BodyText body = BodyText.of(whole, MAX_BODY_BYTES);
     String text = withoutSecrets.apply(body.shown());
     // A form would store the mask, the cut or other line ends as the new body.
@@ -99,13 +101,19 @@ final class Shown {
         new TreeMap<>(headers)
             .entrySet().stream()
                 .limit(MAX_HEADERS)
-                .map(one -> View.model("name", text(one.getKey()), "value", lines(one.getValue())))
+                .map(
+                    one ->
+                        View.model(
+                            "name",
+                            formatLine(one.getKey()),
+                            "value",
+                            formatMultiline(one.getValue())))
                 .toList(),
         "headerCount",
         headers.isEmpty()
             ? null
             : (headers.size() > MAX_HEADERS ? MAX_HEADERS + " of " : "")
-                + count(headers.size(), "header"),
+                + formatCount(headers.size(), "header"),
         "body",
         text,
         "bodyKind",

@@ -22,54 +22,54 @@ final class Site implements AutoCloseable {
   private final Templates templates = new Templates();
   private final Map<String, Function<Page, View>> pages = new HashMap<>();
   private final Map<String, Function<Parameters, Plan.Request>> actions = new HashMap<>();
-  private final String root;
-  private final Shown shown;
+  private final String rootPath;
+  private final Shown formatter;
   private final Broker broker;
   private final Stores stores;
   private final Monitor monitor;
   private final @Nullable Changes changes;
 
   /**
-   * @param root precedes the path of every link
+   * @param rootPath precedes the path of every link
    */
-  Site(ConsoleSettings settings, String root) {
-    this.root = root;
-    shown = new Shown(settings.withoutSecrets());
-    broker = new Broker(shown.address(settings.address()), settings.connect());
-    stores = new Stores(settings.stores(), shown);
+  Site(ConsoleSettings settings, String rootPath) {
+    this.rootPath = rootPath;
+    formatter = new Shown(settings.withoutSecrets());
+    broker = new Broker(formatter.formatAddress(settings.address()), settings.connect());
+    stores = new Stores(settings.stores(), formatter);
     monitor = new Monitor(broker, settings.named());
-    changes = settings.operator().isPresent() ? new Changes(this::forget) : null;
+    changes = settings.operator().isPresent() ? new Changes(this::clearCaches) : null;
 
     DeadLetters dead =
         new DeadLetters(broker, new GroupSearch(broker, settings.named().deadLetters()));
     LetterPages letters = new LetterPages(dead, monitor);
     LetterChanges letterChanges = new LetterChanges(dead);
-    pages.put("/dead-letters", letters::index);
-    pages.put("/dead-letters/causes", letters::causes);
-    pages.put("/dead-letters/list", letters::list);
-    pages.put("/dead-letters/letter", letters::letter);
-    actions.put("/dead-letters/replay", letterChanges::replay);
-    actions.put("/dead-letters/correct", letterChanges::correct);
-    actions.put("/dead-letters/discard", letterChanges::discard);
+    pages.put("/dead-letters", letters::indexView);
+    pages.put("/dead-letters/causes", letters::causesView);
+    pages.put("/dead-letters/list", letters::listView);
+    pages.put("/dead-letters/letter", letters::letterView);
+    actions.put("/dead-letters/replay", letterChanges::replayRequest);
+    actions.put("/dead-letters/correct", letterChanges::correctRequest);
+    actions.put("/dead-letters/discard", letterChanges::discardRequest);
 
     KeyPages keys = new KeyPages(stores, monitor);
-    pages.put("/keys", keys::index);
-    pages.put("/keys/key", keys::key);
-    actions.put("/keys/retry", keys::retry);
-    actions.put("/keys/skip", keys::skip);
-    actions.put("/keys/edit", keys::edit);
+    pages.put("/keys", keys::indexView);
+    pages.put("/keys/key", keys::keyView);
+    actions.put("/keys/retry", keys::retryRequest);
+    actions.put("/keys/skip", keys::skipRequest);
+    actions.put("/keys/edit", keys::editRequest);
 
     OutboxPages outboxes = new OutboxPages(stores, settings.named().keySequences());
-    pages.put("/outbox", outboxes::index);
-    pages.put("/outbox/key", outboxes::key);
-    actions.put("/outbox/retry", outboxes::retry);
-    actions.put("/outbox/correct", outboxes::correct);
-    actions.put("/outbox/drop", outboxes::drop);
+    pages.put("/outbox", outboxes::indexView);
+    pages.put("/outbox/key", outboxes::keyView);
+    actions.put("/outbox/retry", outboxes::retryRequest);
+    actions.put("/outbox/correct", outboxes::correctRequest);
+    actions.put("/outbox/drop", outboxes::dropRequest);
 
     GapPages gaps = new GapPages(stores, monitor, outboxes);
-    pages.put("/gaps", gaps::index);
-    actions.put("/gaps/resend", gaps::resend);
-    actions.put("/gaps/dismiss", gaps::dismiss);
+    pages.put("/gaps", gaps::indexView);
+    actions.put("/gaps/resend", gaps::resendRequest);
+    actions.put("/gaps/dismiss", gaps::dismissRequest);
 
     AuditPage audit = new AuditPage(broker, monitor);
     pages.put("/audit", audit::view);
@@ -77,18 +77,23 @@ final class Site implements AutoCloseable {
         "/",
         new OverviewPage(
                 monitor,
-                List.of(letters::tile, keys::tile, outboxes::tile, gaps::tile, audit::tile))
+                List.of(
+                    letters::overviewTile,
+                    keys::overviewTile,
+                    outboxes::overviewTile,
+                    gaps::overviewTile,
+                    audit::overviewTile))
             ::view);
-    pages.put("/change", page -> allowed().view(page));
+    pages.put("/change", page -> requireChangesAllowed().view(page));
     monitor.start(settings.every());
   }
 
-  private void forget() {
-    broker.backend.forget();
-    stores.all().forEach(store -> store.backend().forget());
+  private void clearCaches() {
+    broker.backend.clearCache();
+    stores.all().forEach(store -> store.backend().clearCache());
   }
 
-  private Changes allowed() {
+  private Changes requireChangesAllowed() {
     if (changes == null) {
       throw new Refusal(403, "This console is read-only. Start it with --allow-changes.");
     }
@@ -97,8 +102,8 @@ final class Site implements AutoCloseable {
 
   /** Answers an admitted request. */
   Response answer(String method, String path, Parameters parameters, String user) {
-    Page page = new Page(parameters, shown);
-    String state = monitor.report(page);
+    Page page = new Page(parameters, formatter);
+    String state = monitor.reportConnectionState(page);
     int status = 200;
     View view;
     try {
@@ -107,38 +112,42 @@ final class Site implements AutoCloseable {
         throw new Refusal(405, "Pages are read by GET, and changes are made by POST.");
       }
       Optional<Response> direct =
-          changing ? Optional.of(change(path, parameters, user)) : templates.file(path);
+          changing
+              ? Optional.of(proposeOrConfirm(path, parameters, user))
+              : templates.serveStaticFile(path);
       if (direct.isPresent()) {
         return direct.get();
       }
-      view = pages.getOrDefault(path, Site::missing).apply(page);
+      view = pages.getOrDefault(path, Site::refuseUnknownPage).apply(page);
     } catch (Refusal | IllegalArgumentException refused) {
       status = refused instanceof Refusal refusal ? refusal.status() : 400;
-      view = new View("refused", "Not possible", View.model("reason", shown.failure(refused)));
+      view =
+          new View(
+              "refused", "Not possible", View.model("reason", formatter.formatFailure(refused)));
     }
-    return Response.of(status, "text/html", framed(view, page, path, state));
+    return Response.of(status, "text/html", renderInFrame(view, page, path, state));
   }
 
-  private Response change(String path, Parameters parameters, String user) {
-    Changes allowed = allowed();
+  private Response proposeOrConfirm(String path, Parameters parameters, String user) {
+    Changes allowed = requireChangesAllowed();
     Function<Parameters, Plan.Request> action = actions.get(path);
     return Response.redirect(
-        root,
+        rootPath,
         action == null
             ? allowed.confirm(parameters, user)
-            : allowed.propose(action.apply(parameters), user));
+            : allowed.startDryRun(action.apply(parameters), user));
   }
 
-  private static View missing(Page page) {
+  private static View refuseUnknownPage(Page page) {
     throw new Refusal(404, "There is no such page.");
   }
 
-  private String framed(View view, Page page, String path, String state) {
-    Map<String, Object> model = page.model();
+  private String renderInFrame(View view, Page page, String path, String state) {
+    Map<String, Object> model = page.frameModel();
     model.putAll(
         View.model(
             "root",
-            root,
+            rootPath,
             "title",
             view.title(),
             "broker",

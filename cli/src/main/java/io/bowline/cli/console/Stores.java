@@ -24,7 +24,9 @@ final class Stores implements AutoCloseable {
             .mapToObj(
                 i ->
                     new Opened(
-                        i, stores.get(i), new Backend(shown.address(stores.get(i).address()))))
+                        i,
+                        stores.get(i),
+                        new Backend(shown.formatAddress(stores.get(i).address()))))
             .toList();
   }
 
@@ -36,8 +38,8 @@ final class Stores implements AutoCloseable {
     return all.stream().filter(one -> one.store.kind() != Store.Kind.REDIS).toList();
   }
 
-  Opened of(Parameters given) {
-    return all.get(given.index("store", all.size()));
+  Opened selectedBy(Parameters given) {
+    return all.get(given.parseIndex("store", all.size()));
   }
 
   @Override

@@ -17,7 +17,7 @@ import java.util.Optional;
 
 /** The templates and static files of the console. Templates escape every value. Thread-safe. */
 public final class Templates {
-  private static final Map<String, String> FILES =
+  private static final Map<String, String> CONTENT_TYPES_BY_PATH =
       Map.of(
           "/console.css", "text/css",
           "/console.js", "text/javascript",
@@ -25,15 +25,15 @@ public final class Templates {
 
   private final DefaultMustacheFactory templates =
       new DefaultMustacheFactory(
-          name -> new StringReader(resource(name.replace(".css.mustache", ".css"))));
+          name -> new StringReader(readResource(name.replace(".css.mustache", ".css"))));
 
   public Templates() {
     templates.setObjectHandler(new MapObjectHandler()); // reads maps, and calls no methods
   }
 
-  Optional<Response> file(String path) {
-    return Optional.ofNullable(FILES.get(path))
-        .map(type -> Response.of(200, type, resource(path.substring(1))));
+  Optional<Response> serveStaticFile(String path) {
+    return Optional.ofNullable(CONTENT_TYPES_BY_PATH.get(path))
+        .map(type -> Response.of(200, type, readResource(path.substring(1))));
   }
 
   /** Renders a template within the frame that every page has. */
@@ -50,7 +50,7 @@ public final class Templates {
     return templates.compile(name + ".mustache").execute(new StringWriter(), model).toString();
   }
 
-  private static String resource(String name) {
+  private static String readResource(String name) {
     try (InputStream in = Templates.class.getResourceAsStream(name)) {
       return new String(Objects.requireNonNull(in, name).readAllBytes(), UTF_8);
     } catch (IOException unreadable) {

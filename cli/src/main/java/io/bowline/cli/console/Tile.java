@@ -8,29 +8,30 @@ import java.util.Map;
  */
 final class Tile {
   private final Page page;
-  private final int doubtsBefore;
+  private final int omissionsBefore;
 
   /**
    * Creates a tile. This must happen before its number is read, so that failed reads are noticed.
    */
   Tile(Page page) {
     this.page = page;
-    this.doubtsBefore = page.doubts();
+    this.omissionsBefore = page.omissionCount();
   }
 
   /** The count of something that needs an operator. */
-  Map<String, Object> problems(String label, String link, long count, String detail) {
-    if (page.doubts() == doubtsBefore) {
-      return of(label, link, Shown.number(count), detail, count == 0 ? "good" : "bad");
+  Map<String, Object> problemCountModel(String label, String link, long count, String detail) {
+    if (page.omissionCount() == omissionsBefore) {
+      return of(label, link, Shown.formatNumber(count), detail, count == 0 ? "good" : "bad");
     }
     return count == 0
-        ? unknown(label, link, "")
-        : of(label, link, "≥ " + Shown.number(count), "incomplete", "bad");
+        ? unknownCountModel(label, link, "")
+        : of(label, link, "≥ " + Shown.formatNumber(count), "incomplete", "bad");
   }
 
   /** A tile without a number, with the reason if nothing was missing. */
-  Map<String, Object> unknown(String label, String link, String why) {
-    return of(label, link, "–", page.doubts() == doubtsBefore ? why : "not known", "none");
+  Map<String, Object> unknownCountModel(String label, String link, String why) {
+    return of(
+        label, link, "–", page.omissionCount() == omissionsBefore ? why : "not known", "none");
   }
 
   static Map<String, Object> of(

@@ -21,20 +21,20 @@ import java.util.function.Supplier;
 record Topology(
     List<String> topics, List<Group> groups, List<Group> deadLetters, List<String> omissions) {
   /** The most topics, the most groups, and the most groups with dead letters. */
-  static final int MAX = 100;
+  static final int MAX_ENTRIES = 100;
 
-  private static final String REPLAY = ReplayBuilder.reader("");
+  private static final String REPLAY_GROUP_SUFFIX = ReplayBuilder.reader("");
 
   /** Returns the topics and groups that the operator has named, without asking the broker. */
-  static Topology named(ConsoleSettings.Named named) {
+  static Topology fromConfiguredNames(ConsoleSettings.Named named) {
     return new Topology(
         named.topics(),
-        pairs(named.topics(), named.groups()),
-        pairs(named.deadLetters(), named.groups()),
+        allTopicGroupPairs(named.topics(), named.groups()),
+        allTopicGroupPairs(named.deadLetters(), named.groups()),
         List.of("The broker has not listed its topics and groups."));
   }
 
-  private static List<Group> pairs(List<String> topics, List<String> groups) {
+  private static List<Group> allTopicGroupPairs(List<String> topics, List<String> groups) {
     return topics.stream()
         .flatMap(topic -> groups.stream().map(group -> new Group(topic, group)))
         .toList();
@@ -45,29 +45,31 @@ record Topology(
    *
    * @throws io.bowline.transport.TransportException if it does not answer
    */
-  static Topology of(BrokerAdmin admin, ConsoleSettings.Named named) {
+  static Topology readFromBroker(BrokerAdmin admin, ConsoleSettings.Named named) {
     List<String> omissions = new ArrayList<>();
     Set<String> all = new LinkedHashSet<>(named.deadLetters());
     all.addAll(
         named.topics().isEmpty()
-            ? listed(admin::topics, "Name the topics after the address.", omissions)
+            ? listOrNoteOmission(admin::topics, "Name the topics after the address.", omissions)
             : named.topics());
-    List<String> topics = first(all, "topics", omissions);
+    List<String> topics = truncateToLimit(all, "topics", omissions);
     Set<Group> groups = new TreeSet<>(Group.BY_NAMES);
     Set<Group> dead = new TreeSet<>(Group.BY_NAMES);
-    dead.addAll(pairs(named.deadLetters(), named.groups()));
+    dead.addAll(allTopicGroupPairs(named.deadLetters(), named.groups()));
     for (String topic : topics) {
       List<String> unlisted = named.groups().isEmpty() ? omissions : new ArrayList<>();
-      for (String name : listed(() -> admin.groups(topic), "Name groups with --group.", unlisted)) {
-        if (name.endsWith(REPLAY) && name.length() > REPLAY.length()) {
-          dead.add(new Group(topic, name.substring(0, name.length() - REPLAY.length())));
+      for (String name :
+          listOrNoteOmission(() -> admin.groups(topic), "Name groups with --group.", unlisted)) {
+        if (name.endsWith(REPLAY_GROUP_SUFFIX) && name.length() > REPLAY_GROUP_SUFFIX.length()) {
+          dead.add(
+              new Group(topic, name.substring(0, name.length() - REPLAY_GROUP_SUFFIX.length())));
         } else {
           groups.add(new Group(topic, name));
         }
       }
     }
-    pairs(named.topics(), named.groups()).stream()
-        .filter(one -> knows(admin, one))
+    allTopicGroupPairs(named.topics(), named.groups()).stream()
+        .filter(one -> isKnownToBroker(admin, one))
         .forEach(groups::add);
     for (String name : named.groups()) {
       if (groups.stream().noneMatch(group -> group.name().equals(name))) {
@@ -80,12 +82,12 @@ record Topology(
     }
     return new Topology(
         topics,
-        first(groups, "groups", omissions),
-        first(dead, "groups with dead letters", omissions),
+        truncateToLimit(groups, "groups", omissions),
+        truncateToLimit(dead, "groups with dead letters", omissions),
         omissions);
   }
 
-  private static boolean knows(BrokerAdmin admin, Group group) {
+  private static boolean isKnownToBroker(BrokerAdmin admin, Group group) {
     try {
       return admin.knowsGroup(group.topic(), group.name());
     } catch (RuntimeException failure) {
@@ -96,7 +98,7 @@ record Topology(
     }
   }
 
-  private static List<String> listed(
+  private static List<String> listOrNoteOmission(
       Supplier<List<String>> list, String advice, List<String> omissions) {
     try {
       return list.get();
@@ -111,12 +113,12 @@ record Topology(
     }
   }
 
-  static <T> List<T> first(Set<T> all, String what, List<String> omissions) {
-    if (all.size() > MAX) {
+  static <T> List<T> truncateToLimit(Set<T> all, String what, List<String> omissions) {
+    if (all.size() > MAX_ENTRIES) {
       omissions.add(
           "Only %d of %d %s are shown. Name the topics after the address."
-              .formatted(MAX, all.size(), what));
+              .formatted(MAX_ENTRIES, all.size(), what));
     }
-    return all.stream().limit(MAX).toList();
+    return all.stream().limit(MAX_ENTRIES).toList();
   }
 }

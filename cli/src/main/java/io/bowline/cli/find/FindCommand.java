@@ -98,9 +98,9 @@ public final class FindCommand extends Subcommand.OnBroker {
   @Option(
       names = "--join",
       description = "On RabbitMQ, reads dead letters as GROUP.replay. That counts as a delivery.")
-  private boolean join;
+  private boolean joinReplayGroup;
 
-  @Mixin private final StoreOptions stores = new StoreOptions();
+  @Mixin private final StoreOptions storeOptions = new StoreOptions();
 
   @Option(
       names = "--limit",
@@ -114,7 +114,7 @@ public final class FindCommand extends Subcommand.OnBroker {
       paramLabel = "SPAN",
       defaultValue = "5m",
       description = "Stops reading topics after this time, ${DEFAULT-VALUE} by default.")
-  private Duration within = Duration.ofMinutes(5);
+  private Duration readTimeout = Duration.ofMinutes(5);
 
   private final Terminal terminal;
 
@@ -125,8 +125,9 @@ public final class FindCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    Whereabouts findings = WrongUsage.checked(this::request);
-    List<StoreLogin> logins = WrongUsage.checked(() -> stores.logins(terminal, access.timeout()));
+    Whereabouts findings = WrongUsage.wrapIllegalArgument(this::buildRequest);
+    List<StoreLogin> logins =
+        WrongUsage.wrapIllegalArgument(() -> storeOptions.logins(terminal, access.timeout()));
     List<StoreSearch> searches =
         IntStream.range(0, logins.size())
             .mapToObj(
@@ -136,43 +137,43 @@ public final class FindCommand extends Subcommand.OnBroker {
                         logins.size() == 1 ? "the store" : "store " + (i + 1),
                         logins.get(i)))
             .toList();
-    searches.forEach(StoreSearch::unsent);
+    searches.forEach(StoreSearch::searchUnsent);
     Set<String> known = new TreeSet<>(groups);
     boolean topicWasRead = false;
-    try (Bowline bowline = connect(findings)) {
+    try (Bowline bowline = tryConnect(findings)) {
       if (bowline == null) {
-        searches.forEach(StoreSearch::retries);
+        searches.forEach(StoreSearch::searchRetryStore);
       } else {
         TopicSearch messages = new TopicSearch(bowline.admin(), findings);
         messages.readPositions(groups);
-        searches.forEach(StoreSearch::retries);
+        searches.forEach(StoreSearch::searchRetryStore);
         readTopics(bowline, messages, findings);
         known.addAll(messages.groups());
         topicWasRead = messages.isComplete();
       }
     }
-    applied(findings, searches, known, topicWasRead);
+    searchInboxesAndDedupeStores(findings, searches, known, topicWasRead);
     if (searches.isEmpty() && findings.places().isEmpty()) {
-      findings.skip("outboxes, retry stores and inboxes", "give --store");
+      findings.recordUnchecked("outboxes, retry stores and inboxes", "give --store");
     }
-    output.result(json(findings), () -> print(findings));
-    output.notChecked(findings.unchecked());
-    return findings.status();
+    output.printResult(toJson(findings), () -> printPlaces(findings));
+    output.printUnchecked(findings.uncheckedParts());
+    return findings.exitStatus();
   }
 
-  private Whereabouts request() {
+  private Whereabouts buildRequest() {
     if (id == null && key == null) {
       throw new WrongUsage("Give --id, --key or both");
     }
-    if (noDeadLetters && (join || !deadLetters.isEmpty())) {
+    if (noDeadLetters && (joinReplayGroup || !deadLetters.isEmpty())) {
       throw new WrongUsage("--no-dead-letters excludes --dead-letters and --join");
     }
     WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT);
-    groups.forEach(group -> Names.required("group", group));
+    groups.forEach(group -> Names.requireNonBlank("group", group));
     return new Whereabouts(
-        Names.required("topic", topic),
-        id == null ? null : Names.required("message id", escapes.read(id)),
-        key == null ? null : escapes.read(key),
+        Names.requireNonBlank("topic", topic),
+        id == null ? null : Names.requireNonBlank("message id", escapes.unescape(id)),
+        key == null ? null : escapes.unescape(key),
         limit);
   }
 
@@ -180,11 +181,11 @@ public final class FindCommand extends Subcommand.OnBroker {
    * Connects to the broker, or records the failure and returns null, so that the stores are
    * searched even while the broker is down.
    */
-  private @Nullable Bowline connect(Whereabouts findings) {
+  private @Nullable Bowline tryConnect(Whereabouts findings) {
     try {
       return access.connect();
     } catch (Unreachable away) {
-      findings.fail("the broker", away);
+      findings.recordFailure("the broker", away);
       return null;
     }
   }
@@ -195,14 +196,14 @@ public final class FindCommand extends Subcommand.OnBroker {
    */
   private void readTopics(Bowline bowline, TopicSearch messages, Whereabouts findings) {
     try (ProgressLine progress = new ProgressLine(terminal, output)) {
-      TopicScan scan = new TopicScan(progress, within);
+      TopicScan scan = new TopicScan(progress, readTimeout);
       List<LetterSearch> letters =
           deadLetterTopics(bowline, findings).stream()
               .map(dead -> new LetterSearch(bowline, findings, scan, dead))
               .toList();
-      letters.forEach(search -> search.read(messages.groups(), join));
+      letters.forEach(search -> search.read(messages.groups(), joinReplayGroup));
       messages.readMessages(scan, allLanes);
-      letters.forEach(search -> search.report(messages));
+      letters.forEach(search -> search.reportLetters(messages));
     }
   }
 
@@ -222,74 +223,81 @@ public final class FindCommand extends Subcommand.OnBroker {
     } catch (TransportException unlisted) {
       why = String.valueOf(unlisted.getMessage());
     }
-    findings.skip("dead letters", why + ". Give --dead-letters or --no-dead-letters");
+    findings.recordUnchecked("dead letters", why + ". Give --dead-letters or --no-dead-letters");
     return List.of();
   }
 
   /** Inboxes and dedupe stores are read by group and id. */
-  private void applied(
-      Whereabouts findings, List<StoreSearch> searches, Set<String> known, boolean topicWasRead) {
-    findings.places().stream().map(Place::group).filter(Objects::nonNull).forEach(known::add);
-    Set<String> ids = findings.ids();
-    searches.forEach(search -> search.applied(known, ids));
-    if (!searches.isEmpty() && known.isEmpty() && !ids.isEmpty()) {
-      findings.skip("inboxes and dedupe stores", "no group of the topic is known. Give --group");
+  private void searchInboxesAndDedupeStores(
+      Whereabouts findings,
+      List<StoreSearch> searches,
+      Set<String> knownGroups,
+      boolean topicWasRead) {
+    findings.places().stream().map(Place::group).filter(Objects::nonNull).forEach(knownGroups::add);
+    Set<String> ids = findings.candidateStoreIds();
+    searches.forEach(search -> search.searchApplied(knownGroups, ids));
+    if (!searches.isEmpty() && knownGroups.isEmpty() && !ids.isEmpty()) {
+      findings.recordUnchecked(
+          "inboxes and dedupe stores", "no group of the topic is known. Give --group");
     }
     if (!searches.isEmpty() && id == null && !topicWasRead) {
-      findings.skip(
+      findings.recordUnchecked(
           "other applied messages of the key",
           "stores record them by id, and the topic was not read: give --id");
     }
   }
 
-  private void print(Whereabouts findings) {
+  private void printPlaces(Whereabouts findings) {
     List<Place> places = findings.places();
     Table table = new Table("ID", "KEY", "GROUP", "STATE", "AT", "WHERE", "REASON");
     for (Place place : places) {
-      table.row(
+      table.addRow(
           place.id(),
           place.key(),
           place.group() == null ? "-" : place.group(),
           place.state(),
           place.at() == null ? "-" : place.at().truncatedTo(ChronoUnit.SECONDS),
-          place.where(),
-          String.valueOf(output.failure(place.reason())));
+          place.location(),
+          String.valueOf(output.hideSecrets(place.reason())));
     }
     if (places.isEmpty()) {
-      output.print(findings.unchecked().isEmpty() ? "Not found" : "Not found in what was checked");
+      output.print(
+          findings.uncheckedParts().isEmpty() ? "Not found" : "Not found in what was checked");
     } else {
       output.print(table);
     }
     output.print(
         "Checked: "
-            + (findings.checked().isEmpty() ? "nothing" : String.join("; ", findings.checked())));
-    if (stores.isEmpty() && !places.isEmpty()) {
+            + (findings.checkedParts().isEmpty()
+                ? "nothing"
+                : String.join("; ", findings.checkedParts())));
+    if (storeOptions.isEmpty() && !places.isEmpty()) {
       output.print("Outboxes, retry stores and inboxes are searched with --store");
     }
-    if (!stores.isEmpty() && findings.lacksHeaders()) {
+    if (!storeOptions.isEmpty() && findings.lacksHeaders()) {
       output.print(
           "Groups with an idHeader are checked only for messages that the broker shows."
               + " For others, give --id HEADER=VALUE");
     }
   }
 
-  private Map<String, @Nullable Object> json(Whereabouts findings) {
+  private Map<String, @Nullable Object> toJson(Whereabouts findings) {
     return Output.fields(
         "topic", topic,
-        "complete", findings.unchecked().isEmpty(),
-        "places", findings.places().stream().map(this::json).toList(),
-        "checked", findings.checked(),
-        "unchecked", output.unchecked(findings.unchecked()));
+        "complete", findings.uncheckedParts().isEmpty(),
+        "places", findings.places().stream().map(this::toJson).toList(),
+        "checked", findings.checkedParts(),
+        "unchecked", output.uncheckedToJson(findings.uncheckedParts()));
   }
 
-  private Map<String, @Nullable Object> json(Place place) {
+  private Map<String, @Nullable Object> toJson(Place place) {
     return Output.fields(
         "id", place.id(),
         "key", place.key().orElse(null),
         "state", place.state().name(),
         "group", place.group(),
         "at", place.at() == null ? null : place.at().toString(),
-        "where", place.where(),
-        "reason", output.failure(place.reason()));
+        "where", place.location(),
+        "reason", output.hideSecrets(place.reason()));
   }
 }

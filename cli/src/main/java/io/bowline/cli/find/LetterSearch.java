@@ -21,33 +21,33 @@ import java.util.TreeSet;
 
 /** The part of {@code bowline find} that reads one dead-letter topic. */
 final class LetterSearch {
-  private static final int MAX_REASON = 200;
+  private static final int MAX_REASON_CHARS = 200;
 
   private final Bowline bowline;
   private final Whereabouts findings;
   private final TopicScan scan;
-  private final String dead;
+  private final String deadLetterTopic;
 
   /** The letters that match, each as if its group still had it. */
   private final Map<Failure, Place> letters = new LinkedHashMap<>();
 
   /** The matching letters that their groups have neither replayed nor discarded. */
-  private final Set<Failure> present = new HashSet<>();
+  private final Set<Failure> presentLetters = new HashSet<>();
 
   /** The groups whose present letters are all known. */
-  private final Set<String> settledGroups = new HashSet<>();
+  private final Set<String> fullyReadGroups = new HashSet<>();
 
   private boolean hasCursor = true;
   private boolean hasMore;
 
   /** Identifies a dead letter, also among the copies that replays have written back. */
-  private record Failure(String id, String group, int replays, String at) {}
+  private record Failure(String id, String group, int replays, String failedAt) {}
 
-  LetterSearch(Bowline bowline, Whereabouts findings, TopicScan scan, String dead) {
+  LetterSearch(Bowline bowline, Whereabouts findings, TopicScan scan, String deadLetterTopic) {
     this.bowline = bowline;
     this.findings = findings;
     this.scan = scan;
-    this.dead = dead;
+    this.deadLetterTopic = deadLetterTopic;
   }
 
   /**
@@ -58,23 +58,25 @@ final class LetterSearch {
    */
   void read(Set<String> known, boolean join) {
     Set<String> groups = new TreeSet<>();
-    findings.check("dead letters in " + dead, () -> readRetained(known));
+    findings.trySearchPart("dead letters in " + deadLetterTopic, () -> readRetained(known));
     if (hasCursor) {
       letters.keySet().forEach(letter -> groups.add(letter.group));
     } else if (known.isEmpty()) {
-      findings.skip(
-          "dead letters in " + dead, "this broker needs a group to read them: give --group");
+      findings.recordUnchecked(
+          "dead letters in " + deadLetterTopic,
+          "this broker needs a group to read them: give --group");
     } else {
       groups.addAll(known);
     }
     for (String group : groups) {
-      if (findings.check(
-          "dead letters of %s in %s".formatted(group, dead), () -> readPresent(group, join))) {
-        settledGroups.add(group);
+      if (findings.trySearchPart(
+          "dead letters of %s in %s".formatted(group, deadLetterTopic),
+          () -> readPresent(group, join))) {
+        fullyReadGroups.add(group);
       }
     }
     if (hasMore) {
-      findings.skipBeyondLimit("dead letters in " + dead, "first");
+      findings.recordLimitExceeded("dead letters in " + deadLetterTopic, "first");
     }
   }
 
@@ -83,9 +85,10 @@ final class LetterSearch {
    * lane than its key.
    */
   private boolean readRetained(Set<String> groups) {
-    Optional<BacklogCursor> opened = bowline.admin().browse(dead);
+    Optional<BacklogCursor> opened = bowline.admin().browse(deadLetterTopic);
     for (String group : groups) { // some brokers can be browsed only for a group
-      opened = opened.or(() -> bowline.admin().browse(dead, ReplayBuilder.reader(group)));
+      opened =
+          opened.or(() -> bowline.admin().browse(deadLetterTopic, ReplayBuilder.reader(group)));
     }
     hasCursor = opened.isPresent();
     if (!hasCursor) {
@@ -93,35 +96,42 @@ final class LetterSearch {
     }
     try (BacklogCursor cursor = opened.get()) {
       cursor.rewind(null);
-      scan.read(dead, cursor, letter -> note(letter, ""));
+      scan.read(deadLetterTopic, cursor, letter -> recordIfMatching(letter, ""));
     }
     return true;
   }
 
   private boolean readPresent(String group, boolean join) {
     String reader = ReplayBuilder.reader(group);
-    Optional<BacklogCursor> cursor = bowline.admin().browse(dead, reader);
+    Optional<BacklogCursor> cursor = bowline.admin().browse(deadLetterTopic, reader);
     cursor.ifPresent(BacklogCursor::close);
     if (cursor.isEmpty() && !join) {
       TopicSearch.requireEmpty(
-          bowline.admin(), dead, reader, ". --join reads them, which counts as a delivery");
+          bowline.admin(),
+          deadLetterTopic,
+          reader,
+          ". --join reads them, which counts as a delivery");
       return true;
     }
     DeadLetterSummary read =
         bowline
-            .replay(dead, group)
+            .replay(deadLetterTopic, group)
             .where(findings::matches)
-            .onProgress(now -> scan.show(dead, now.done(), now.total()))
-            .read(scan.left(), letter -> note(letter, group).ifPresent(present::add));
-    read.losses().forEach(loss -> findings.skipLost(dead, group, loss));
+            .onProgress(now -> scan.showProgress(deadLetterTopic, now.done(), now.total()))
+            .read(
+                scan.timeLeft(),
+                letter -> recordIfMatching(letter, group).ifPresent(presentLetters::add));
+    read.losses().forEach(loss -> findings.recordLoss(deadLetterTopic, group, loss));
     if (!read.complete()) {
-      throw read.end() == End.TIMEOUT ? scan.timeout() : new IllegalStateException(read.trouble());
+      throw read.end() == End.TIMEOUT
+          ? scan.timeoutFailure()
+          : new IllegalStateException(read.trouble());
     }
     return true;
   }
 
   /** Keeps a letter if it matches and there is room. */
-  private Optional<Failure> note(Received letter, String defaultGroup) {
+  private Optional<Failure> recordIfMatching(Received letter, String defaultGroup) {
     Map<String, String> headers = letter.headers();
     String group = headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup);
     if (group.isBlank()
@@ -130,12 +140,14 @@ final class LetterSearch {
       return Optional.empty();
     }
     String at = headers.getOrDefault(DeadLetterHeaders.AT, "");
-    Failure failure = new Failure(letter.id(), group, LetterFacts.replays(letter), at);
+    Failure failure = new Failure(letter.id(), group, LetterFacts.replayCount(letter), at);
     if (letters.size() >= findings.limit && !letters.containsKey(failure)) {
       hasMore = true;
       return Optional.empty();
     }
-    String reason = UserText.shown(headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON);
+    String reason =
+        UserText.truncateAndEscape(
+            headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS);
     findings.addHeaderIds(letter.id(), Whereabouts.headerIds(letter));
     letters.put(
         failure,
@@ -144,21 +156,23 @@ final class LetterSearch {
             letter.id(),
             letter.key(),
             group,
-            LetterFacts.time(letter).orElse(null),
-            dead,
+            LetterFacts.deadLetteredAt(letter).orElse(null),
+            deadLetterTopic,
             reason));
     return Optional.of(failure);
   }
 
   /** Reports the letters, after the original topic was read. */
-  void report(TopicSearch topic) {
+  void reportLetters(TopicSearch topic) {
     letters.forEach(
         (letter, place) -> {
           // Where its group could not be asked, it is only known to have been dead-lettered.
-          boolean removed = settledGroups.contains(letter.group) && !present.contains(letter);
+          boolean removed =
+              fullyReadGroups.contains(letter.group) && !presentLetters.contains(letter);
           findings.add(
               removed
-                  ? place.in(topic.ofRemovedLetter(letter.id, letter.group, letter.replays))
+                  ? place.withState(
+                      topic.stateOfRemovedLetter(letter.id, letter.group, letter.replays))
                   : place);
         });
   }

@@ -34,18 +34,18 @@ abstract class StoreSearch {
       case SQL ->
           new InDatabase(findings, name, JdbcMessageSearch.in(store.database(), findings.topic));
       case MONGODB -> new InMongo(findings, name);
-      case REDIS -> new InRedis(findings, name, store.redis());
+      case REDIS -> new InRedis(findings, name, store.redisAddress());
     };
   }
 
   /** Searches for messages that the broker does not have yet. */
-  void unsent() {}
+  void searchUnsent() {}
 
   /** Searches the retry store. */
-  void retries() {}
+  void searchRetryStore() {}
 
   /** Looks up whether groups have processed the messages that were found. */
-  abstract void applied(Set<String> groups, Set<String> ids);
+  abstract void searchApplied(Set<String> groups, Set<String> ids);
 
   private static final class InDatabase extends StoreSearch {
     private final JdbcMessageSearch search;
@@ -58,49 +58,50 @@ abstract class StoreSearch {
     }
 
     @Override
-    void unsent() {
-      first("scheduled messages", most -> search.scheduled(findings.id, findings.key, most));
-      first("outboxes", most -> search.outbox(findings.id, findings.key, most));
+    void searchUnsent() {
+      searchUpToLimit(
+          "scheduled messages", most -> search.scheduled(findings.id, findings.key, most));
+      searchUpToLimit("outboxes", most -> search.outbox(findings.id, findings.key, most));
     }
 
     @Override
-    void retries() {
-      first("retry store", most -> search.retries(findings.id, findings.key, most));
+    void searchRetryStore() {
+      searchUpToLimit("retry store", most -> search.retries(findings.id, findings.key, most));
     }
 
     @Override
-    void applied(Set<String> groups, Set<String> ids) {
-      read("inbox", Integer.MAX_VALUE, () -> search.inbox(groups, ids));
-      read("dedupe store", Integer.MAX_VALUE, () -> search.dedupe(groups, ids));
+    void searchApplied(Set<String> groups, Set<String> ids) {
+      searchTable("inbox", Integer.MAX_VALUE, () -> search.inbox(groups, ids));
+      searchTable("dedupe store", Integer.MAX_VALUE, () -> search.dedupe(groups, ids));
       if (!hasTable) {
-        findings.skip(name, "it has none of Bowline's tables: check its address");
+        findings.recordUnchecked(name, "it has none of Bowline's tables: check its address");
       }
     }
 
-    private void first(String part, Function<Integer, Optional<List<Found>>> query) {
-      read(part, findings.limit, () -> query.apply(findings.limit + 1));
+    private void searchUpToLimit(String part, Function<Integer, Optional<List<Found>>> query) {
+      searchTable(part, findings.limit, () -> query.apply(findings.limit + 1));
     }
 
-    private void read(String part, int most, Supplier<Optional<List<Found>>> query) {
+    private void searchTable(String part, int maxMessages, Supplier<Optional<List<Found>>> query) {
       String where = part + " in " + name;
       if (unreachable) {
-        findings.skip(where, "the database was not reached");
+        findings.recordUnchecked(where, "the database was not reached");
         return;
       }
-      findings.check(
+      findings.trySearchPart(
           where,
           () -> {
-            Optional<List<Found>> found = answer(query);
+            Optional<List<Found>> found = runQuery(query);
             List<Found> all = found.orElse(List.of());
-            all.stream().limit(most).forEach(one -> findings.add(place(one, where)));
-            if (all.size() > most) {
-              findings.skipBeyondLimit(where, "first");
+            all.stream().limit(maxMessages).forEach(one -> findings.add(toPlace(one, where)));
+            if (all.size() > maxMessages) {
+              findings.recordLimitExceeded(where, "first");
             }
             return found.isPresent();
           });
     }
 
-    private Optional<List<Found>> answer(Supplier<Optional<List<Found>>> query) {
+    private Optional<List<Found>> runQuery(Supplier<Optional<List<Found>>> query) {
       try {
         Optional<List<Found>> found = query.get();
         hasTable |= found.isPresent();
@@ -112,7 +113,7 @@ abstract class StoreSearch {
       }
     }
 
-    private Place place(Found one, String where) {
+    private Place toPlace(Found one, String where) {
       State state = State.valueOf(one.place().name());
       return state.compareTo(State.STORED) < 0
           ? new Place(
@@ -133,8 +134,9 @@ abstract class StoreSearch {
     }
 
     @Override
-    void applied(Set<String> groups, Set<String> ids) {
-      findings.skip("outboxes and inbox in " + name, "this command does not search MongoDB");
+    void searchApplied(Set<String> groups, Set<String> ids) {
+      findings.recordUnchecked(
+          "outboxes and inbox in " + name, "this command does not search MongoDB");
     }
   }
 
@@ -147,12 +149,13 @@ abstract class StoreSearch {
     }
 
     @Override
-    void applied(Set<String> groups, Set<String> ids) {
+    void searchApplied(Set<String> groups, Set<String> ids) {
       String where = "dedupe store in " + name;
-      findings.check(
+      findings.trySearchPart(
           where,
           () -> {
-            try (RedisAccess redis = WrongUsage.checked(() -> RedisAccess.connect(address))) {
+            try (RedisAccess redis =
+                WrongUsage.wrapIllegalArgument(() -> RedisAccess.connect(address))) {
               RedisDedupeStore store = RedisDedupeStore.in(redis);
               for (String group : groups) {
                 ids.stream()

@@ -17,21 +17,21 @@ import java.util.function.Predicate;
 /** Reads topics to their end, within one time limit for all. Confined to one thread. */
 final class TopicScan {
   private final ProgressLine progress;
-  private final Duration within;
-  private final long start = System.nanoTime();
+  private final Duration timeLimit;
+  private final long startNanos = System.nanoTime();
 
-  TopicScan(ProgressLine progress, Duration within) {
+  TopicScan(ProgressLine progress, Duration timeLimit) {
     this.progress = progress;
-    this.within = within;
+    this.timeLimit = timeLimit;
   }
 
-  Duration left() {
-    Duration left = within.minusNanos(System.nanoTime() - start);
+  Duration timeLeft() {
+    Duration left = timeLimit.minusNanos(System.nanoTime() - startNanos);
     return left.isNegative() ? Duration.ZERO : left;
   }
 
-  void show(String topic, long done, long total) {
-    progress.show("searching " + Output.harmless(topic), done, total);
+  void showProgress(String topic, long done, long total) {
+    progress.show("searching " + Output.escapeControls(topic), done, total);
   }
 
   /** Passes each message to a visitor, and fails if the time ends first. */
@@ -46,14 +46,17 @@ final class TopicScan {
         };
     End end =
         CursorPass.read(
-            cursor, () -> left().isZero(), messages, done -> show(topic, done, cursor.size()));
+            cursor,
+            () -> timeLeft().isZero(),
+            messages,
+            done -> showProgress(topic, done, cursor.size()));
     if (end == End.TIMEOUT) {
-      throw timeout();
+      throw timeoutFailure();
     }
   }
 
-  IllegalStateException timeout() {
+  IllegalStateException timeoutFailure() {
     return new IllegalStateException(
-        "the time ended; allow more with --within, now " + Spans.shown(within));
+        "the time ended; allow more with --within, now " + Spans.shown(timeLimit));
   }
 }

@@ -30,14 +30,14 @@ final class TopicSearch {
   private final Whereabouts findings;
   private final String topic;
   private final Set<String> groups = new TreeSet<>();
-  private final Map<String, Predicate<Origin>> unacknowledged = new TreeMap<>();
+  private final Map<String, Predicate<Origin>> unacknowledgedByGroup = new TreeMap<>();
 
   /** The newest messages that match. When a topic grows, keys move to higher lanes. */
-  private final NavigableSet<Copy> copies =
+  private final NavigableSet<Copy> newestMatches =
       new TreeSet<>(
-          Comparator.<Copy>comparingInt(copy -> copy.at.lane()).thenComparing(Copy::number));
+          Comparator.<Copy>comparingInt(copy -> copy.origin.lane()).thenComparing(Copy::number));
 
-  private long matches;
+  private long matchCount;
   private boolean complete;
 
   /**
@@ -46,17 +46,17 @@ final class TopicSearch {
    * @param number counts the matches as they are read
    * @param replays how often it was replayed
    * @param source of its producer, which is the reading group for a replay
-   * @param restricted whether it was replayed to one group only
+   * @param onlyForOneGroup whether it was replayed to one group only
    */
   private record Copy(
       long number,
       String id,
       Optional<String> key,
-      Origin at,
+      Origin origin,
       int replays,
       String source,
-      boolean restricted,
-      boolean forOthers,
+      boolean onlyForOneGroup,
+      boolean onlyForOtherGroups,
       Set<String> headerIds) {
     boolean isReplayOf(String group) {
       return source.equals(TopicSpec.replayGroup(group));
@@ -77,17 +77,17 @@ final class TopicSearch {
   void readPositions(List<String> named) {
     groups.addAll(named);
     if (named.isEmpty()) {
-      findings.check(
+      findings.trySearchPart(
           "the list of groups",
           () -> {
             admin.groups(topic).stream()
-                .filter(group -> !TailCommand.isOwn(group))
+                .filter(group -> !TailCommand.isTailGroup(group))
                 .forEach(groups::add);
             return true;
           });
     }
     for (String group : groups) {
-      findings.check("group " + group, () -> readPosition(group, !named.isEmpty()));
+      findings.trySearchPart("group " + group, () -> readPosition(group, !named.isEmpty()));
     }
   }
 
@@ -100,8 +100,8 @@ final class TopicSearch {
       requireEmpty(admin, topic, group, "");
     } else {
       try (BacklogCursor cursor = opened.get()) {
-        unacknowledged.put(group, cursor.unacknowledged());
-        cursor.losses().forEach(loss -> findings.skipLost(topic, group, loss));
+        unacknowledgedByGroup.put(group, cursor.unacknowledged());
+        cursor.losses().forEach(loss -> findings.recordLoss(topic, group, loss));
       }
     }
     return true;
@@ -124,10 +124,10 @@ final class TopicSearch {
 
   /** Reads what the broker retains of the topic. */
   void readMessages(TopicScan scan, boolean allLanes) {
-    Optional<String> reader = unacknowledged.keySet().stream().findFirst();
+    Optional<String> reader = unacknowledgedByGroup.keySet().stream().findFirst();
     String key = allLanes ? null : findings.key;
     complete =
-        findings.check(
+        findings.trySearchPart(
             key == null ? "topic " + topic : "the key's lanes of topic " + topic,
             () -> {
               Optional<BacklogCursor> opened =
@@ -141,14 +141,14 @@ final class TopicSearch {
               }
               try (BacklogCursor cursor = opened.get()) {
                 cursor.rewind(key);
-                scan.read(topic, cursor, this::note);
+                scan.read(topic, cursor, this::recordIfMatching);
               }
               return true;
             });
-    if (matches > findings.limit) {
-      findings.skipBeyondLimit("topic " + topic, "newest");
+    if (matchCount > findings.limit) {
+      findings.recordLimitExceeded("topic " + topic, "newest");
     }
-    copies.forEach(this::report);
+    newestMatches.forEach(this::reportCopy);
   }
 
   /** Whether all messages that the topic retains were read. */
@@ -156,37 +156,38 @@ final class TopicSearch {
     return complete;
   }
 
-  private void note(Received message) {
+  private void recordIfMatching(Received message) {
     if (findings.matches(message)) {
-      copies.add(
+      newestMatches.add(
           new Copy(
-              ++matches,
+              ++matchCount,
               message.id(),
               message.key(),
               message.origin(),
-              LetterFacts.replays(message),
+              LetterFacts.replayCount(message),
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR),
               Whereabouts.headerIds(message)));
-      if (matches > findings.limit) {
-        copies.pollFirst();
+      if (matchCount > findings.limit) {
+        newestMatches.pollFirst();
       }
     }
   }
 
-  private void report(Copy copy) {
+  private void reportCopy(Copy copy) {
     findings.addHeaderIds(copy.id, copy.headerIds);
     String where =
         "lane %d, position %s%s"
-            .formatted(copy.at.lane(), copy.at.position(), copy.replays > 0 ? ", a replay" : "");
-    if (unacknowledged.isEmpty()) {
+            .formatted(
+                copy.origin.lane(), copy.origin.position(), copy.replays > 0 ? ", a replay" : "");
+    if (unacknowledgedByGroup.isEmpty()) {
       findings.add(new Place(State.STORED, copy.id, copy.key, null, null, where, ""));
     }
-    unacknowledged.forEach(
+    unacknowledgedByGroup.forEach(
         (group, waits) -> {
-          if (copy.isReplayOf(group) ? !copy.forOthers : !copy.restricted) {
-            State state = waits.test(copy.at) ? State.WAITING : State.ACKNOWLEDGED;
+          if (copy.isReplayOf(group) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
+            State state = waits.test(copy.origin) ? State.WAITING : State.ACKNOWLEDGED;
             findings.add(new Place(state, copy.id, copy.key, group, null, where, ""));
           }
         });
@@ -198,8 +199,8 @@ final class TopicSearch {
    *
    * @param replays how often the failed message had been replayed
    */
-  State ofRemovedLetter(String id, String group, int replays) {
-    List<Copy> same = copies.stream().filter(copy -> copy.id.equals(id)).toList();
+  State stateOfRemovedLetter(String id, String group, int replays) {
+    List<Copy> same = newestMatches.stream().filter(copy -> copy.id.equals(id)).toList();
     if (same.stream().anyMatch(copy -> copy.isReplayOf(group) && copy.replays == replays + 1)) {
       return State.REPLAYED;
     }

@@ -56,15 +56,15 @@ final class Whereabouts {
       Optional<String> key,
       @Nullable String group,
       @Nullable Instant at,
-      String where,
+      String location,
       String reason) {
     Place withKey(@Nullable String known) {
-      return new Place(state, id, Optional.ofNullable(known), group, at, where, reason);
+      return new Place(state, id, Optional.ofNullable(known), group, at, location, reason);
     }
 
     /** The message in a later state, which it entered at an unknown time. */
-    Place in(State later) {
-      return new Place(later, id, key, group, null, where, reason);
+    Place withState(State later) {
+      return new Place(later, id, key, group, null, location, reason);
     }
   }
 
@@ -76,13 +76,13 @@ final class Whereabouts {
   final int limit;
 
   private final List<Place> places = new ArrayList<>();
-  private final List<String> checked = new ArrayList<>();
-  private final List<Unchecked> unchecked = new ArrayList<>();
+  private final List<String> checkedParts = new ArrayList<>();
+  private final List<Unchecked> uncheckedParts = new ArrayList<>();
 
   /** By message id: the ids under which a group with an {@code idHeader} would record it. */
   private final Map<String, Set<String>> headerIds = new LinkedHashMap<>();
 
-  private int failure = Exit.FINE;
+  private int failureStatus = Exit.FINE;
 
   Whereabouts(String topic, @Nullable String id, @Nullable String key, int limit) {
     this.topic = topic;
@@ -120,7 +120,7 @@ final class Whereabouts {
                     record.key,
                     record.group,
                     record.at,
-                    record.where,
+                    record.location,
                     reason));
           }
         });
@@ -153,49 +153,49 @@ final class Whereabouts {
    * @param part returns whether there was such a thing to search
    * @return whether it found the thing and searched it completely
    */
-  boolean check(String what, BooleanSupplier part) {
+  boolean trySearchPart(String what, BooleanSupplier part) {
     try {
       boolean exists = part.getAsBoolean();
       if (exists) {
-        checked.add(what);
+        checkedParts.add(what);
       }
       return exists;
     } catch (WrongUsage wrong) {
       throw wrong;
     } catch (RuntimeException failed) {
-      fail(what, failed);
+      recordFailure(what, failed);
       return false;
     }
   }
 
-  void fail(String what, RuntimeException failed) {
-    Failures.trace(failed);
-    skip(what, failed.getMessage() == null ? failed.toString() : failed.getMessage());
-    failure = Math.max(failure, Exit.of(failed));
+  void recordFailure(String what, RuntimeException failed) {
+    Failures.logStackTrace(failed);
+    recordUnchecked(what, failed.getMessage() == null ? failed.toString() : failed.getMessage());
+    failureStatus = Math.max(failureStatus, Exit.of(failed));
   }
 
   /** Notes what could not be searched. */
-  void skip(String what, String why) {
-    unchecked.add(new Unchecked(what, why));
+  void recordUnchecked(String what, String why) {
+    uncheckedParts.add(new Unchecked(what, why));
   }
 
   /** Notes messages that the broker removed before a group read them: any may be the wanted one. */
-  void skipLost(String where, String group, Loss loss) {
-    skip(
+  void recordLoss(String where, String group, Loss loss) {
+    recordUnchecked(
         "messages of group %s that were lost in lane %d of %s".formatted(group, loss.lane(), where),
         loss.detail());
   }
 
   /** Notes that there were more messages than the limit. */
-  void skipBeyondLimit(String where, String kept) {
-    skip(
+  void recordLimitExceeded(String where, String kept) {
+    recordUnchecked(
         where,
         "only the %s %s shown: raise --limit"
             .formatted(kept, Plural.of(limit, "message is", "messages are")));
   }
 
   /** The ids under which stores may have recorded the messages. */
-  Set<String> ids() {
+  Set<String> candidateStoreIds() {
     Set<String> ids = new LinkedHashSet<>(messageIds());
     headerIds.values().forEach(ids::addAll);
     return ids;
@@ -226,15 +226,15 @@ final class Whereabouts {
         .toList();
   }
 
-  List<String> checked() {
-    return checked;
+  List<String> checkedParts() {
+    return checkedParts;
   }
 
-  List<Unchecked> unchecked() {
-    return unchecked;
+  List<Unchecked> uncheckedParts() {
+    return uncheckedParts;
   }
 
-  int status() {
-    return Math.max(failure, Exit.of(unchecked.isEmpty() && !places.isEmpty()));
+  int exitStatus() {
+    return Math.max(failureStatus, Exit.of(uncheckedParts.isEmpty() && !places.isEmpty()));
   }
 }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 /** A command of {@code bowline gap}: acts on some reported gaps of a group. */
 abstract class GapCommand extends Subcommand.OnStore {
   /** The line about the JSON output in the help of each {@code gap} command. */
-  static final String JSON = "JSON: topic, group, dryRun, gaps[] with id, done and detail.";
+  static final String JSON_HELP = "JSON: topic, group, dryRun, gaps[] with id, done and detail.";
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
@@ -58,10 +58,10 @@ abstract class GapCommand extends Subcommand.OnStore {
 
   /** Applies an action to each chosen gap, and returns the exit status. */
   int applyToChosen(BiFunction<GapStore, Gap, Outcome> action) {
-    return store.gaps(gaps -> apply(action, gaps));
+    return store.queryGapStore(gaps -> applyAndPrint(action, gaps));
   }
 
-  private int apply(BiFunction<GapStore, Gap, Outcome> action, GapStore gaps) {
+  private int applyAndPrint(BiFunction<GapStore, Gap, Outcome> action, GapStore gaps) {
     List<Map<String, @Nullable Object>> results = new ArrayList<>();
     boolean fine = true;
     for (Gap gap : ReportedGaps.chosen(gaps, topic, group, choice.all ? List.of() : choice.ids)) {
@@ -73,7 +73,7 @@ abstract class GapCommand extends Subcommand.OnStore {
         output.print("Gap %s: %s".formatted(id, outcome.detail));
       }
     }
-    output.result(
+    output.printResult(
         Output.fields("topic", topic, "group", group, "dryRun", change.isDryRun(), "gaps", results),
         () -> output.print(Plural.of(results.size(), "gap")));
     return Exit.of(fine);

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "Running members follow within about 10 s. Exit status 1 if a gap is not open.",
-      GapCommand.JSON,
+      GapCommand.JSON_HELP,
       "",
       "  bowline gap dismiss jdbc:postgresql://db/beans beans.deduct bean-service \\",
       "      --id 5e0c19aa --reason 'sent again'"
@@ -37,12 +37,12 @@ public final class GapDismissCommand extends GapCommand {
     if (reason.isBlank()) {
       throw new WrongUsage("--reason must not be empty");
     }
-    return applyToChosen(this::dismiss);
+    return applyToChosen(this::dismissGap);
   }
 
-  private Outcome dismiss(GapStore gaps, Gap gap) {
-    boolean done = change.isDryRun() || gaps.dismiss(gap, change.who(), reason);
+  private Outcome dismissGap(GapStore gaps, Gap gap) {
+    boolean done = change.isDryRun() || gaps.dismiss(gap, change.operatorName(), reason);
     return new Outcome(
-        done, gap + (done ? " " + change.is() + " dismissed" : " has changed meanwhile"));
+        done, gap + (done ? " " + change.isOrWouldBe() + " dismissed" : " has changed meanwhile"));
   }
 }

@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
       "If the outbox cannot find the messages of a gap, give --since. Then all messages of",
       "the topic from that time are sent again, except those that the group's inbox in STORE has",
       "processed. Groups without an inbox process the others twice: try --dry-run first.",
-      GapCommand.JSON,
+      GapCommand.JSON_HELP,
       "",
       "  bowline gap resend jdbc:postgresql://db/beans beans.deduct bean-service --all \\",
       "      --outbox trades --key-sequences trade-service --outbox-store"
@@ -50,14 +50,14 @@ public final class GapResendCommand extends GapCommand {
    * How long after a gap was noticed the default time range ends. A relay records a message only
    * after its confirm, and by another clock than the consumer's.
    */
-  private static final Duration MARGIN = Duration.ofMinutes(1);
+  private static final Duration UNTIL_MARGIN = Duration.ofMinutes(1);
 
   @Option(
       names = "--outbox",
       required = true,
       paramLabel = "NAME",
       description = "The name of the outbox.")
-  private String name = "";
+  private String outboxName = "";
 
   @Option(
       names = "--key-sequences",
@@ -69,7 +69,7 @@ public final class GapResendCommand extends GapCommand {
       names = "--outbox-store",
       paramLabel = "ADDRESS",
       description = "Its database, if that is not STORE; with the user in the address.")
-  private @Nullable String address;
+  private @Nullable String outboxAddress;
 
   @Option(
       names = "--outbox-password-file",
@@ -93,7 +93,7 @@ public final class GapResendCommand extends GapCommand {
   private @Nullable Instant until;
 
   @Option(names = "--again", description = "Also resends gaps that were resent before.")
-  private boolean again;
+  private boolean resendAgain;
 
   public GapResendCommand(Terminal terminal) {
     super(terminal);
@@ -101,30 +101,33 @@ public final class GapResendCommand extends GapCommand {
 
   @Override
   public Integer call() {
-    if (address == null && passwordFile != null) {
+    if (outboxAddress == null && passwordFile != null) {
       throw new WrongUsage("--outbox-password-file needs --outbox-store");
     }
     if (until != null && (since == null || !since.isBefore(until))) {
       throw new WrongUsage("--until needs an earlier --since");
     }
-    StoreLogin sender = address == null ? store.login() : store.other(address, passwordFile);
+    StoreLogin sender =
+        outboxAddress == null
+            ? store.login()
+            : store.loginForOtherStore(outboxAddress, passwordFile);
     sender.database("kept sent messages");
     Outboxes outboxes = sender.outboxes();
-    var unused = WrongUsage.checked(() -> outboxes.open(name, source));
-    OutboxRepair repair = new OutboxRepair(outboxes, name);
+    var unused = WrongUsage.wrapIllegalArgument(() -> outboxes.open(outboxName, source));
+    OutboxRepair repair = new OutboxRepair(outboxes, outboxName);
     repair.store();
     return applyToChosen((gaps, gap) -> resendOnce(repair, gaps, gap));
   }
 
   private Outcome resendOnce(OutboxRepair repair, GapStore gaps, Gap gap) {
-    Optional<Instant> before = ResentGaps.read(gaps, gap.topic(), gap.group()).of(gap);
-    if (before.isPresent() && !again) {
+    Optional<Instant> before = ResentGaps.read(gaps, gap.topic(), gap.group()).lastResentAt(gap);
+    if (before.isPresent() && !resendAgain) {
       return new Outcome(
           true,
           "It was resent at %s, so nothing is sent. To send it again, add --again"
               .formatted(before.get()));
     }
-    Outcome outcome = resend(repair, gap);
+    Outcome outcome = resendGap(repair, gap);
     if (!outcome.done() || change.isDryRun()) {
       return outcome;
     }
@@ -133,7 +136,7 @@ public final class GapResendCommand extends GapCommand {
         .orElse(outcome);
   }
 
-  private Outcome resend(OutboxRepair repair, Gap gap) {
+  private Outcome resendGap(OutboxRepair repair, Gap gap) {
     try {
       return since == null || ReportedGaps.namesAll(gap)
           ? resendExactly(repair, gap)
@@ -145,10 +148,10 @@ public final class GapResendCommand extends GapCommand {
   }
 
   private Outcome resendCandidates(OutboxRepair repair, Gap gap, Instant from) {
-    Instant end = until == null ? gap.since().plus(MARGIN) : until;
+    Instant end = until == null ? gap.since().plus(UNTIL_MARGIN) : until;
     Resent<String> result =
         repair.resendCandidates(
-            gap, sourceOf(gap), from, end, ids -> processed(gap, ids), change.operator());
+            gap, sourceOf(gap), from, end, ids -> findProcessedIds(gap, ids), change.operator());
     int resent = result.resent().size();
     long lost = gap.cause() == Gap.Cause.UNKNOWN ? gap.to() - gap.from() + 1 : 1;
     return new Outcome(
@@ -164,7 +167,7 @@ public final class GapResendCommand extends GapCommand {
                     : "More were lost: they were sent at another time, or are not kept"));
   }
 
-  private List<String> processed(Gap gap, List<String> ids) {
+  private List<String> findProcessedIds(Gap gap, List<String> ids) {
     return store.login().kind() == Store.Kind.SQL
         ? JdbcMessageSearch.in(store.login().database(), gap.topic())
             .inbox(List.of(gap.group()), ids)

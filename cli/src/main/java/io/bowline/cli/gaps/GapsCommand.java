@@ -58,7 +58,7 @@ public final class GapsCommand extends Subcommand.OnStore {
   @Option(
       names = "--chains",
       description = "Also shows up to which number each producer's messages are processed.")
-  private boolean chains;
+  private boolean showChains;
 
   private final Clock clock = Clock.systemUTC();
 
@@ -68,16 +68,16 @@ public final class GapsCommand extends Subcommand.OnStore {
 
   @Override
   public Integer call() {
-    GapFacts facts = store.gaps(all -> GapFacts.read(all, topic, group));
+    GapFacts facts = store.queryGapStore(all -> GapFacts.read(all, topic, group));
     boolean fine = facts.isKnown() && facts.missing().stream().noneMatch(GapsCommand::isReported);
     if (output.isJson()) {
-      output.document(json(facts, fine));
+      output.printJsonDocument(toJson(facts, fine));
     } else if (facts.isKnown()) {
-      print(facts);
+      printGaps(facts);
     } else {
       output.print(ReportedGaps.unknown(topic, group));
     }
-    output.notChecked(facts.unchecked());
+    output.printUnchecked(facts.unchecked());
     return Exit.of(fine);
   }
 
@@ -85,17 +85,17 @@ public final class GapsCommand extends Subcommand.OnStore {
     return gap.state() == Gap.State.GAP;
   }
 
-  private void print(GapFacts facts) {
+  private void printGaps(GapFacts facts) {
     Map<Integer, List<ChainState>> lanes = facts.lanes();
     List<Gap> missed = facts.missing();
     if (!missed.isEmpty()) {
       Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "ID", "KEYS");
-      missed.forEach(one -> row(table, one));
+      missed.forEach(one -> addGapRow(table, one));
       output.print(table);
       for (Gap one : missed) {
         facts
             .resent()
-            .of(one)
+            .lastResentAt(one)
             .ifPresent(
                 at ->
                     output.print(
@@ -103,15 +103,15 @@ public final class GapsCommand extends Subcommand.OnStore {
                             .formatted(ReportedGaps.id(one), at)));
       }
       if (missed.stream().anyMatch(one -> one.cause() == Gap.Cause.TRUNCATION)) {
-        output.remark("The gaps of a truncated lane may include messages that were handled");
+        output.printRemark("The gaps of a truncated lane may include messages that were handled");
       }
       if (missed.stream().anyMatch(one -> isReported(one) && !ReportedGaps.namesAll(one))) {
-        output.remark("KEYS are incomplete: " + ReportedGaps.UNNAMED);
+        output.printRemark("KEYS are incomplete: " + ReportedGaps.UNNAMED);
       }
     }
-    if (chains) {
+    if (showChains) {
       Table table = new Table("LANE", "SOURCE", "EPOCH", "COMPLETED", "SET ASIDE", "DUPLICATES");
-      lanes.forEach((lane, all) -> all.forEach(chain -> row(table, lane, chain)));
+      lanes.forEach((lane, all) -> all.forEach(chain -> addChainRow(table, lane, chain)));
       output.print(table);
     }
     long gaps = missed.stream().filter(GapsCommand::isReported).count();
@@ -123,21 +123,21 @@ public final class GapsCommand extends Subcommand.OnStore {
                 Plural.of(facts.chains().size(), "chain"),
                 Plural.of(lanes.size(), "lane"));
     boolean certain = missed.isEmpty() && facts.unchecked().isEmpty();
-    output.print(GapFacts.LIMIT);
+    output.print(GapFacts.COVERAGE_NOTICE);
     output.print(
         gaps > 0 ? Output.Colour.RED : certain ? Output.Colour.GREEN : Output.Colour.YELLOW, line);
   }
 
-  private void row(Table table, Gap one) {
+  private void addGapRow(Table table, Gap one) {
     boolean numbered = one.cause() == Gap.Cause.UNKNOWN;
     String messages =
         one.to() == 0 ? "(count unknown)" : "(up to " + Plural.of(one.to(), "message") + ")";
-    table.row(
+    table.addRow(
         one.state().name(),
         one.lane(),
         one.source(),
         numbered ? Long.toHexString(one.epoch()) : "-",
-        numbered ? range(one.from(), one.to()) : messages,
+        numbered ? formatRange(one.from(), one.to()) : messages,
         Spans.shown(Duration.between(one.since(), clock.instant())),
         ReportedGaps.id(one),
         one.keys().isEmpty()
@@ -145,23 +145,23 @@ public final class GapsCommand extends Subcommand.OnStore {
             : one.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
   }
 
-  private static void row(Table table, int lane, ChainState chain) {
-    table.row(
+  private static void addChainRow(Table table, int lane, ChainState chain) {
+    table.addRow(
         lane,
         chain.source(),
         Long.toHexString(chain.epoch()),
-        range(chain.extent().base(), chain.extent().watermark()),
+        formatRange(chain.extent().base(), chain.extent().watermark()),
         chain.counts().setAside().stream().mapToLong(range -> range.to() - range.from() + 1).sum(),
         chain.counts().duplicates());
   }
 
-  private static String range(long from, long to) {
+  private static String formatRange(long from, long to) {
     return from == to ? "" + from : from + ".." + to;
   }
 
-  private Map<String, @Nullable Object> json(GapFacts facts, boolean fine) {
+  private Map<String, @Nullable Object> toJson(GapFacts facts, boolean fine) {
     List<Map<String, @Nullable Object>> all = new ArrayList<>();
-    facts.lanes().forEach((lane, chains) -> chains.forEach(chain -> all.add(json(lane, chain))));
+    facts.lanes().forEach((lane, chains) -> chains.forEach(chain -> all.add(toJson(lane, chain))));
     return Output.fields(
         "topic",
         topic,
@@ -170,14 +170,14 @@ public final class GapsCommand extends Subcommand.OnStore {
         "fine",
         fine,
         "missing",
-        facts.missing().stream().map(one -> json(one, facts)).toList(),
+        facts.missing().stream().map(one -> toJson(one, facts)).toList(),
         "unchecked",
-        output.unchecked(facts.unchecked()),
+        output.uncheckedToJson(facts.unchecked()),
         "chains",
         all);
   }
 
-  private static Map<String, @Nullable Object> json(int lane, ChainState chain) {
+  private static Map<String, @Nullable Object> toJson(int lane, ChainState chain) {
     return Output.fields(
         "lane",
         lane,
@@ -193,7 +193,7 @@ public final class GapsCommand extends Subcommand.OnStore {
         chain.counts().duplicates());
   }
 
-  private static Map<String, @Nullable Object> json(Gap one, GapFacts facts) {
+  private static Map<String, @Nullable Object> toJson(Gap one, GapFacts facts) {
     return Output.fields(
         "id",
         ReportedGaps.id(one),
@@ -214,7 +214,7 @@ public final class GapsCommand extends Subcommand.OnStore {
         "since",
         one.since().toString(),
         "resentAt",
-        facts.resent().of(one).map(Instant::toString).orElse(null),
+        facts.resent().lastResentAt(one).map(Instant::toString).orElse(null),
         "keys",
         one.keys().stream()
             .map(key -> Output.fields("key", key.key(), "from", key.from(), "to", key.to()))

@@ -31,43 +31,44 @@ abstract class LetterChangeCommand<R> extends Subcommand {
   }
 
   /** Makes the change, and passes the id of each selected letter to a listener. */
-  abstract R run(ReplayBuilder selected, Consumer<String> found);
+  abstract R applyChange(ReplayBuilder selected, Consumer<String> found);
 
   abstract boolean isComplete(R report);
 
   /** Prints a report, and returns whether all that was asked for was done. */
-  abstract boolean show(R report);
+  abstract boolean printAndCheckReport(R report);
 
   /**
    * Runs the change, prints its report and returns the exit status.
    *
    * @param ids the ids that must be found
    */
-  final int change(Set<String> ids, UnaryOperator<ReplayBuilder> settings) {
+  final int runChange(Set<String> ids, UnaryOperator<ReplayBuilder> settings) {
     Set<String> missing = new LinkedHashSet<>(ids);
-    try (Stop stop = Stop.interrupting(Thread.currentThread(), letters.within());
+    try (Stop stop = Stop.interrupting(Thread.currentThread(), letters.timeLimit());
         Bowline bowline = letters.connect()) {
-      R report = withProgress(bowline, settings, missing::remove);
-      if (stop.isAsked()) {
+      R report = applyWithProgress(bowline, settings, missing::remove);
+      if (stop.isRequested()) {
         // Clears the interrupt, which would disturb the close.
         var unused = Thread.interrupted();
       }
-      boolean done = show(report);
+      boolean done = printAndCheckReport(report);
       String absent =
           isComplete(report)
               ? "No selected dead letter of this group has the id "
               : "The run ended before it found the id ";
-      missing.forEach(id -> output.remark(absent + id));
+      missing.forEach(id -> output.printRemark(absent + id));
       return Exit.of(done && missing.isEmpty());
     }
   }
 
-  private R withProgress(
+  private R applyWithProgress(
       Bowline bowline, UnaryOperator<ReplayBuilder> settings, Consumer<String> found) {
-    try (ProgressLine line = letters.progress()) {
-      ReplayBuilder all = letters.of(bowline, line);
-      ReplayBuilder selected = WrongUsage.checked(() -> settings.apply(all.by(options.who())));
-      return run(options.isDryRun() ? selected.dryRun() : selected, found);
+    try (ProgressLine line = letters.newProgressLine()) {
+      ReplayBuilder all = letters.newReplayBuilder(bowline, line);
+      ReplayBuilder selected =
+          WrongUsage.wrapIllegalArgument(() -> settings.apply(all.by(options.operatorName())));
+      return applyChange(options.isDryRun() ? selected.dryRun() : selected, found);
     }
   }
 }

@@ -49,8 +49,8 @@ public final class LetterCorrectCommand extends LetterResendCommand {
   /** A person has looked at this letter, so the limit of replays does not apply. */
   @Override
   public Integer call() {
-    byte[] body = body();
-    return change(
+    byte[] body = readNewBody();
+    return runChange(
         Set.of(id),
         letters -> {
           ReplayBuilder one = letters.ids(Set.of(id)).body(body).maxReplays(Integer.MAX_VALUE);
@@ -59,7 +59,7 @@ public final class LetterCorrectCommand extends LetterResendCommand {
   }
 
   /** An empty body is refused, since a failed step of a pipe would replace the only copy by it. */
-  private byte[] body() {
+  private byte[] readNewBody() {
     try (InputStream in = file.equals("-") ? terminal.in() : Files.newInputStream(Path.of(file))) {
       byte[] body = in.readNBytes((MAX_BODY_MIB << 20) + 1);
       if (body.length == 0 || body.length > MAX_BODY_MIB << 20) {

@@ -38,13 +38,14 @@ public final class LetterDiscardCommand extends LetterChangeCommand<DiscardRepor
 
   @Override
   public Integer call() {
-    choice.requireEither(all);
-    return change(choice.ids(), letters -> choice.in(all ? letters.all() : letters).limit(limit));
+    choice.requireSelectionOrAll(all);
+    return runChange(
+        choice.ids(), letters -> choice.applyTo(all ? letters.all() : letters).limit(limit));
   }
 
   @Override
-  DiscardReport run(ReplayBuilder selected, Consumer<String> found) {
-    return selected.discard(letters.within(), found);
+  DiscardReport applyChange(ReplayBuilder selected, Consumer<String> found) {
+    return selected.discard(letters.timeLimit(), found);
   }
 
   @Override
@@ -53,8 +54,8 @@ public final class LetterDiscardCommand extends LetterChangeCommand<DiscardRepor
   }
 
   @Override
-  boolean show(DiscardReport report) {
-    output.result(
+  boolean printAndCheckReport(DiscardReport report) {
+    output.printResult(
         Output.fields(
             "dryRun", report.dryRun(),
             "discarded", report.discarded(),
@@ -62,18 +63,18 @@ public final class LetterDiscardCommand extends LetterChangeCommand<DiscardRepor
             "comesAgain", report.comesAgain(),
             "end", report.end().name(),
             "complete", report.complete(),
-            "unchecked", letters.unchecked(report.end(), report.complete(), report.trouble()),
-            "losses", Letters.losses(report.losses()),
-            "trouble", output.failure(report.trouble())),
-        () -> print(report));
+            "unchecked", letters.uncheckedToJson(report.end(), report.complete(), report.trouble()),
+            "losses", Letters.lossesToJson(report.losses()),
+            "trouble", output.hideSecrets(report.trouble())),
+        () -> printReport(report));
     boolean intact = letters.isIntact(report.losses());
     return letters.isDone(report.end(), report.complete(), report.trouble()) && intact;
   }
 
-  private void print(DiscardReport report) {
+  private void printReport(DiscardReport report) {
     if (!report.ids().isEmpty()) {
       Table table = new Table("ID");
-      report.ids().forEach(table::row);
+      report.ids().forEach(table::addRow);
       output.print(table);
     }
     if (report.ids().size() < report.discarded()) {

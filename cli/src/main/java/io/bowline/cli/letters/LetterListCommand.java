@@ -27,10 +27,10 @@ import picocli.CommandLine.Option;
     footer = {"", "  bowline dead-letters list kafka://localhost:9092 beans.dead bean-service"})
 public final class LetterListCommand extends Subcommand {
   /** A table is printed, and the next begun, at about so many characters. */
-  private static final int TABLE_CHARS = 256 << 10;
+  private static final int MAX_TABLE_CHARS = 256 << 10;
 
   /** A longer key or reason is cut in the table, since it would widen all rows. */
-  private static final int CELL_CHARS = 200;
+  private static final int MAX_CELL_CHARS = 200;
 
   @Mixin private final Letters letters;
   @Mixin private final LetterChoice choice = new LetterChoice();
@@ -42,86 +42,92 @@ public final class LetterListCommand extends Subcommand {
       description = "Stops after N dead letters, ${DEFAULT-VALUE} by default.")
   private int limit;
 
-  private Table table = table();
-  private long chars;
-  private long listed;
+  private Table table = newTable();
+  private long tableChars;
+  private long listedCount;
 
   public LetterListCommand(Terminal terminal) {
     super(terminal);
     letters = new Letters(terminal, output);
   }
 
-  private static Table table() {
+  private static Table newTable() {
     return new Table("ID", "KEY", "TOPIC", "DIED", "ATTEMPTS", "REASON");
   }
 
   @Override
   public Integer call() {
-    ProgressLine line = letters.progress();
+    ProgressLine line = letters.newProgressLine();
     DeadLetterSummary read =
-        letters.read(all -> choice.in(all).limit(limit), line, letter -> add(letter, line));
+        letters.read(
+            all -> choice.applyTo(all).limit(limit), line, letter -> addLetter(letter, line));
     if (output.isJson()) {
-      output.verbatim(
+      output.printVerbatim(
           "%s],\"complete\":%b,\"unchecked\":%s,\"losses\":%s}"
               .formatted(
-                  listed == 0 ? opening() : "",
+                  listedCount == 0 ? jsonOpening() : "",
                   read.complete(),
-                  output.part(letters.unchecked(read.end(), read.complete(), read.trouble())),
-                  output.part(Letters.losses(read.losses()))));
+                  output.toJsonLine(
+                      letters.uncheckedToJson(read.end(), read.complete(), read.trouble())),
+                  output.toJsonLine(Letters.lossesToJson(read.losses()))));
     } else {
       printTable();
       output.print(
           read.end() == End.LIMIT
-              ? letters.counted(listed, true) + ", perhaps more: see --limit, or the summary"
-              : letters.counted(listed, read.complete()));
+              ? letters.describeCount(listedCount, true)
+                  + ", perhaps more: see --limit, or the summary"
+              : letters.describeCount(listedCount, read.complete()));
     }
-    return Exit.of(letters.isFine(read));
+    return Exit.of(letters.isDoneAndIntact(read));
   }
 
-  private String opening() {
+  private String jsonOpening() {
     return "{\"deadLetters\":%s,\"group\":%s,\"letters\":["
-        .formatted(output.part(letters.topic()), output.part(letters.group()));
+        .formatted(output.toJsonLine(letters.topic()), output.toJsonLine(letters.group()));
   }
 
-  private void add(Received letter, ProgressLine line) {
+  private void addLetter(Received letter, ProgressLine line) {
     if (output.isJson()) {
-      output.verbatim((listed == 0 ? opening() + "\n " : ",") + output.part(json(letter)));
+      output.printVerbatim(
+          (listedCount == 0 ? jsonOpening() + "\n " : ",") + output.toJsonLine(toJson(letter)));
     } else {
       List<Object> cells =
           List.of(
               letter.id(),
-              letter.key().map(LetterListCommand::cut),
-              cell(Letters.header(letter, DeadLetterHeaders.TOPIC)),
-              cell(Letters.header(letter, DeadLetterHeaders.AT)),
-              cell(Letters.header(letter, DeadLetterHeaders.ATTEMPTS)),
-              cell(Letters.header(letter, DeadLetterHeaders.REASON)));
-      table.row(cells.toArray());
-      chars += cells.stream().mapToInt(cell -> cell.toString().length()).sum();
-      if (chars >= TABLE_CHARS) {
+              letter.key().map(LetterListCommand::truncateCell),
+              formatCell(Letters.header(letter, DeadLetterHeaders.TOPIC)),
+              formatCell(Letters.header(letter, DeadLetterHeaders.AT)),
+              formatCell(Letters.header(letter, DeadLetterHeaders.ATTEMPTS)),
+              formatCell(Letters.header(letter, DeadLetterHeaders.REASON)));
+      table.addRow(cells.toArray());
+      tableChars += cells.stream().mapToInt(cell -> cell.toString().length()).sum();
+      if (tableChars >= MAX_TABLE_CHARS) {
         line.erase();
         printTable();
       }
     }
-    listed++;
+    listedCount++;
   }
 
   private void printTable() {
-    if (table.lines() > 1) {
+    if (table.lineCount() > 1) {
       output.print(table);
     }
-    table = table();
-    chars = 0;
+    table = newTable();
+    tableChars = 0;
   }
 
-  private static String cell(@Nullable String value) {
-    return value == null || value.isEmpty() ? "-" : cut(value);
+  private static String formatCell(@Nullable String value) {
+    return value == null || value.isEmpty() ? "-" : truncateCell(value);
   }
 
-  private static String cut(String value) {
-    return value.length() > CELL_CHARS ? UserText.shown(value, CELL_CHARS) : value;
+  private static String truncateCell(String value) {
+    return value.length() > MAX_CELL_CHARS
+        ? UserText.truncateAndEscape(value, MAX_CELL_CHARS)
+        : value;
   }
 
-  private static Map<String, @Nullable Object> json(Received letter) {
+  private static Map<String, @Nullable Object> toJson(Received letter) {
     return Output.fields(
         "id",
         letter.id(),

@@ -49,11 +49,11 @@ public final class LetterReplayCommand extends LetterResendCommand {
 
   @Override
   public Integer call() {
-    choice.requireEither(all);
-    return change(
+    choice.requireSelectionOrAll(all);
+    return runChange(
         choice.ids(),
         letters -> {
-          choice.in(all ? letters.all() : letters).limit(limit).maxReplays(maxReplays);
+          choice.applyTo(all ? letters.all() : letters).limit(limit).maxReplays(maxReplays);
           return onlyGroup ? letters.onlyToGroup() : letters;
         });
   }

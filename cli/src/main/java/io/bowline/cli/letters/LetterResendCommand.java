@@ -19,8 +19,8 @@ abstract class LetterResendCommand extends LetterChangeCommand<ReplayReport> {
   }
 
   @Override
-  final ReplayReport run(ReplayBuilder selected, Consumer<String> found) {
-    return selected.onResult(entry -> found.accept(entry.id())).run(letters.within());
+  final ReplayReport applyChange(ReplayBuilder selected, Consumer<String> found) {
+    return selected.onResult(entry -> found.accept(entry.id())).run(letters.timeLimit());
   }
 
   @Override
@@ -29,31 +29,32 @@ abstract class LetterResendCommand extends LetterChangeCommand<ReplayReport> {
   }
 
   @Override
-  final boolean show(ReplayReport report) {
-    output.result(json(report), () -> print(report));
-    report.warnings().forEach(warning -> output.remark("WARNING: " + warning));
+  final boolean printAndCheckReport(ReplayReport report) {
+    output.printResult(toJson(report), () -> printReport(report));
+    report.warnings().forEach(warning -> output.printRemark("WARNING: " + warning));
     boolean intact = letters.isIntact(report);
     boolean done = letters.isDone(report.end(), report.complete(), report.trouble());
-    return done && intact && !leftSelected(report);
+    return done && intact && !hasUnreplayedSelection(report);
   }
 
-  private boolean leftSelected(ReplayReport report) {
+  private boolean hasUnreplayedSelection(ReplayReport report) {
     return !Set.of(Fate.REPLAYED, Fate.NOT_SELECTED, Fate.OTHER_GROUP)
         .containsAll(report.counts().keySet());
   }
 
-  private void print(ReplayReport report) {
+  private void printReport(ReplayReport report) {
     if (!report.entries().isEmpty()) {
       Table table = new Table("ID", "TOPIC", report.dryRun() ? "WOULD BE" : "WAS");
       report
           .entries()
-          .forEach(entry -> table.row(entry.id(), entry.topic().orElse("-"), entry.fate().name()));
+          .forEach(
+              entry -> table.addRow(entry.id(), entry.topic().orElse("-"), entry.fate().name()));
       output.print(table);
     }
     if (report.entries().size() == ReplayReport.MAX_ENTRIES) {
       output.print("Only the first %d are named.".formatted(ReplayReport.MAX_ENTRIES));
     }
-    Map<String, Long> others = Letters.counts(report);
+    Map<String, Long> others = Letters.countsByFate(report);
     others.remove(Fate.REPLAYED.name());
     output.print(
         "%d %sreplayed%s"
@@ -63,28 +64,28 @@ abstract class LetterResendCommand extends LetterChangeCommand<ReplayReport> {
                 others.isEmpty() ? "" : "; not replayed: " + others));
   }
 
-  private Map<String, @Nullable Object> json(ReplayReport report) {
+  private Map<String, @Nullable Object> toJson(ReplayReport report) {
     return Output.fields(
         "dryRun",
         report.dryRun(),
         "end",
         report.end().name(),
         "unchecked",
-        letters.unchecked(report.end(), report.complete(), report.trouble()),
+        letters.uncheckedToJson(report.end(), report.complete(), report.trouble()),
         "complete",
         report.complete(),
         "warnings",
-        report.warnings().stream().map(output::failure).toList(),
+        report.warnings().stream().map(output::hideSecrets).toList(),
         "counts",
-        Letters.counts(report),
+        Letters.countsByFate(report),
         "comesAgain",
         report.comesAgain(),
         "outOfOrder",
         report.outOfOrder(),
         "losses",
-        Letters.losses(report.losses()),
+        Letters.lossesToJson(report.losses()),
         "trouble",
-        output.failure(report.trouble()),
+        output.hideSecrets(report.trouble()),
         "letters",
         report.entries().stream()
             .map(

@@ -35,9 +35,9 @@ public final class LetterShowCommand extends Subcommand {
   @Option(
       names = "--bytes",
       paramLabel = "N",
-      defaultValue = MessageView.BYTES,
+      defaultValue = MessageView.DEFAULT_BODY_BYTES,
       description = "Shows up to N bytes of the body, ${DEFAULT-VALUE} by default.")
-  private int bytes;
+  private int maxBodyBytes;
 
   public LetterShowCommand(Terminal terminal) {
     super(terminal);
@@ -48,23 +48,23 @@ public final class LetterShowCommand extends Subcommand {
   public Integer call() {
     List<Received> found = new ArrayList<>();
     DeadLetterSummary read =
-        letters.read(all -> all.ids(Set.of(id)).limit(1), letters.progress(), found::add);
-    boolean fine = letters.isFine(read);
+        letters.read(all -> all.ids(Set.of(id)).limit(1), letters.newProgressLine(), found::add);
+    boolean fine = letters.isDoneAndIntact(read);
     if (found.isEmpty()) {
-      output.remark(
+      output.printRemark(
           "No dead letter of %s in %s%s has the id %s"
               .formatted(
                   letters.group(),
                   letters.topic(),
                   read.complete() ? "" : " that was read",
-                  Output.harmless(id)));
+                  Output.escapeControls(id)));
       return Exit.FINDINGS;
     }
-    MessageView view = new MessageView(found.get(0), bytes);
+    MessageView view = new MessageView(found.get(0), maxBodyBytes);
     if (output.isJson()) {
-      output.message(view, true);
+      output.printMessageJson(view, true);
     } else {
-      output.verbatim(view.page());
+      output.printVerbatim(view.formatPage());
     }
     return Exit.of(fine);
   }

@@ -39,47 +39,48 @@ public final class LetterSummaryCommand extends Subcommand {
 
   @Override
   public Integer call() {
-    DeadLetterSummary summary = letters.summary(choice::in);
-    output.result(
+    DeadLetterSummary summary = letters.readSummary(choice::applyTo);
+    output.printResult(
         Output.fields(
             "deadLetters", letters.topic(),
             "group", letters.group(),
             "complete", summary.complete(),
-            "unchecked", letters.unchecked(summary.end(), summary.complete(), summary.trouble()),
+            "unchecked",
+                letters.uncheckedToJson(summary.end(), summary.complete(), summary.trouble()),
             "letters", summary.letters(),
             "others", summary.others(),
-            "losses", Letters.losses(summary.losses()),
-            "causes", summary.causes().stream().map(LetterSummaryCommand::json).toList()),
-        () -> print(summary));
-    return Exit.of(letters.isFine(summary));
+            "losses", Letters.lossesToJson(summary.losses()),
+            "causes", summary.causes().stream().map(LetterSummaryCommand::toJson).toList()),
+        () -> printSummary(summary));
+    return Exit.of(letters.isDoneAndIntact(summary));
   }
 
-  private void print(DeadLetterSummary summary) {
+  private void printSummary(DeadLetterSummary summary) {
     Table table = new Table("CAUSE", "LETTERS", "FIRST", "LAST", "EXCEPTION", "REASON");
     for (Cause cause : summary.causes()) {
       String exception = cause.exception().substring(cause.exception().lastIndexOf('.') + 1);
-      table.row(
+      table.addRow(
           cause.id(),
           cause.letters(),
-          shown(cause.first()),
-          shown(cause.last()),
+          formatTime(cause.first()),
+          formatTime(cause.last()),
           exception,
           cause.reason());
     }
     if (summary.others() > 0) {
-      table.row("others", summary.others());
+      table.addRow("others", summary.others());
     }
-    if (table.lines() > 1) {
+    if (table.lineCount() > 1) {
       output.print(table);
     }
-    output.print(letters.counted(summary.letters(), summary.complete()));
+    output.print(letters.describeCount(summary.letters(), summary.complete()));
   }
 
-  private static String shown(Optional<Instant> time) {
+  private static String formatTime(Optional<Instant> time) {
     return time.map(at -> at.truncatedTo(ChronoUnit.SECONDS).toString()).orElse("-");
   }
 
-  private static Map<String, @Nullable Object> json(Cause cause) {
+  private static Map<String, @Nullable Object> toJson(Cause cause) {
     return Output.fields(
         "id", cause.id(),
         "exception", cause.exception(),

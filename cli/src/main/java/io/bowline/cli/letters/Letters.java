@@ -47,19 +47,19 @@ final class Letters {
       defaultValue = "5s",
       description =
           "If the broker cannot count, stops after this silence, ${DEFAULT-VALUE} by default.")
-  private Duration quiet = ReplayBuilder.DEFAULT_QUIET;
+  private Duration quietPeriod = ReplayBuilder.DEFAULT_QUIET;
 
   @Option(
       names = "--within",
       paramLabel = "SPAN",
       defaultValue = "5m",
       description = "Stops after this time in any case, ${DEFAULT-VALUE} by default.")
-  private Duration within = Duration.ofMinutes(5);
+  private Duration timeLimit = Duration.ofMinutes(5);
 
   @Option(
       names = "--join",
       description = "Continues if the broker does not know GROUP, and may create GROUP.replay.")
-  private boolean join;
+  private boolean joinUnknownGroup;
 
   private final Terminal terminal;
   private final Output output;
@@ -78,47 +78,47 @@ final class Letters {
     return group;
   }
 
-  Duration within() {
-    return within;
+  Duration timeLimit() {
+    return timeLimit;
   }
 
   Bowline connect() {
     return access.connect();
   }
 
-  ProgressLine progress() {
+  ProgressLine newProgressLine() {
     return new ProgressLine(terminal, output);
   }
 
-  ReplayBuilder of(Bowline bowline, ProgressLine line) {
-    ReplayBuilder letters = WrongUsage.checked(() -> bowline.replay(topic, group));
-    demandReader(bowline);
+  ReplayBuilder newReplayBuilder(Bowline bowline, ProgressLine line) {
+    ReplayBuilder letters = WrongUsage.wrapIllegalArgument(() -> bowline.replay(topic, group));
+    requireReplayGroup(bowline);
     letters
-        .quiet(quiet)
+        .quiet(quietPeriod)
         .onProgress(
             now -> line.show(now.step().name().toLowerCase(Locale.ROOT), now.done(), now.total()));
-    return join ? letters.join() : letters;
+    return joinUnknownGroup ? letters.join() : letters;
   }
 
   /** Passes the selected dead letters to a reader, without changing them. */
   DeadLetterSummary read(
       UnaryOperator<ReplayBuilder> selection, ProgressLine line, Consumer<Received> reader) {
-    return ask(selection, line, selected -> selected.read(within, reader));
+    return connectAndQuery(selection, line, selected -> selected.read(timeLimit, reader));
   }
 
   /** Counts the selected dead letters by cause. */
-  DeadLetterSummary summary(UnaryOperator<ReplayBuilder> selection) {
-    return ask(selection, progress(), selected -> selected.summary(within));
+  DeadLetterSummary readSummary(UnaryOperator<ReplayBuilder> selection) {
+    return connectAndQuery(selection, newProgressLine(), selected -> selected.summary(timeLimit));
   }
 
-  private DeadLetterSummary ask(
+  private DeadLetterSummary connectAndQuery(
       UnaryOperator<ReplayBuilder> selection,
       ProgressLine line,
       Function<ReplayBuilder, DeadLetterSummary> question) {
     try (line;
         Bowline bowline = connect()) {
-      ReplayBuilder letters = of(bowline, line);
-      return question.apply(WrongUsage.checked(() -> selection.apply(letters)));
+      ReplayBuilder letters = newReplayBuilder(bowline, line);
+      return question.apply(WrongUsage.wrapIllegalArgument(() -> selection.apply(letters)));
     }
   }
 
@@ -127,12 +127,12 @@ final class Letters {
    *
    * @throws TransportException REFUSED if it does not, so that the result would mean nothing
    */
-  private void demandReader(Bowline bowline) {
+  private void requireReplayGroup(Bowline bowline) {
     String reader = ReplayBuilder.reader(group);
     try {
       var unused = bowline.admin().backlog(topic, reader);
     } catch (TransportException refused) {
-      if (!join && refused.verdict() == Verdict.REFUSED) {
+      if (!joinUnknownGroup && refused.verdict() == Verdict.REFUSED) {
         throw new TransportException(
             Verdict.REFUSED,
             "Dead letters are read as group %s, which was not found: %s. Check the name %s. Create the group with bowline ensure --group, or use --join"
@@ -146,7 +146,7 @@ final class Letters {
   boolean isIntact(ReplayReport report) {
     boolean intact = isIntact(report.losses());
     if (report.outOfOrder() > 0) {
-      output.remark(
+      output.printRemark(
           "%s came after newer ones of their keys: check the state of these keys"
               .formatted(Plural.of(report.outOfOrder(), "dead letter")));
     }
@@ -156,7 +156,7 @@ final class Letters {
   /** Whether there is no loss; otherwise each is printed. */
   boolean isIntact(List<Loss> losses) {
     for (Loss loss : losses) {
-      output.remark(
+      output.printRemark(
           "LOST: %s in lane %d, by %s: %s"
               .formatted(
                   loss.messages() == 0
@@ -170,7 +170,7 @@ final class Letters {
   }
 
   /** The losses as JSON. */
-  static List<Map<String, @Nullable Object>> losses(List<Loss> losses) {
+  static List<Map<String, @Nullable Object>> lossesToJson(List<Loss> losses) {
     return losses.stream()
         .map(
             loss ->
@@ -183,7 +183,7 @@ final class Letters {
   }
 
   /** Whether all that was asked for was read, and nothing is lost; otherwise that is printed. */
-  boolean isFine(DeadLetterSummary read) {
+  boolean isDoneAndIntact(DeadLetterSummary read) {
     boolean intact = isIntact(read.losses());
     return isDone(read.end(), read.complete(), read.trouble()) && intact;
   }
@@ -191,34 +191,34 @@ final class Letters {
   /** Whether a run reached its limit or the certain end; otherwise the reason is printed. */
   boolean isDone(End end, boolean complete, @Nullable String trouble) {
     if (end == End.TIMEOUT) {
-      output.remark(
-          "INCOMPLETE: the time ended; allow more with --within, now " + Spans.shown(within));
+      output.printRemark(
+          "INCOMPLETE: the time ended; allow more with --within, now " + Spans.shown(timeLimit));
     } else if (end != End.LIMIT && !complete) {
-      output.remark("INCOMPLETE" + (trouble == null ? "" : ": " + trouble));
+      output.printRemark("INCOMPLETE" + (trouble == null ? "" : ": " + trouble));
     } else if (trouble != null) {
-      output.remark("NOTE: " + trouble);
+      output.printRemark("NOTE: " + trouble);
     }
     return complete || end == End.LIMIT;
   }
 
   /** The field {@code unchecked} of a result: why its numbers may not be those of all letters. */
-  List<Map<String, @Nullable Object>> unchecked(
+  List<Map<String, @Nullable Object>> uncheckedToJson(
       End end, boolean complete, @Nullable String trouble) {
     String why = trouble != null ? trouble : "reading ended by " + end;
-    return output.unchecked(
+    return output.uncheckedToJson(
         complete && trouble == null
             ? List.of()
             : List.of(new Unchecked("the dead letters of " + group + " in " + topic, why)));
   }
 
   /** The last line of a list or summary. */
-  String counted(long letters, boolean complete) {
+  String describeCount(long letters, boolean complete) {
     return "%s%s of %s in %s"
         .formatted(complete ? "" : "at least ", Plural.of(letters, "dead letter"), group, topic);
   }
 
   /** The numbers of letters in a report, by the name of their fate. */
-  static Map<String, Long> counts(ReplayReport report) {
+  static Map<String, Long> countsByFate(ReplayReport report) {
     Map<String, Long> counts = new TreeMap<>();
     report.counts().forEach((fate, count) -> counts.put(fate.name(), count));
     return counts;

@@ -19,10 +19,10 @@ import java.util.OptionalInt;
 /** The old or the new broker of a move. */
 record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
   /** The source of the command's own messages, and the beginning of its groups' names. */
-  static final String NAME = "bowline.move";
+  static final String MOVE_SOURCE = "bowline.move";
 
   static Broker of(Bowline bowline) {
-    Connected connected = bowline.producer(NAME).broker();
+    Connected connected = bowline.producer(MOVE_SOURCE).broker();
     BrokerIdentity identity =
         BrokerIdentity.of(connected)
             .orElseThrow(
@@ -38,7 +38,7 @@ record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
   }
 
   /** Whether all groups read one log, instead of queues of their own. */
-  boolean keepsLog() {
+  boolean hasSharedLog() {
     return transport.capability(LetterQueues.class).isEmpty();
   }
 
@@ -54,7 +54,7 @@ record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
   }
 
   /** Returns the number of lanes of a topic; empty if the topic does not exist. */
-  OptionalInt lanes(String topic) {
+  OptionalInt laneCount(String topic) {
     Provisioning found = admin().plan(TopicSpec.of(topic));
     return found.parts().get(0).state() == Provisioning.Part.State.MISSING
         ? OptionalInt.empty()

@@ -19,50 +19,53 @@ import java.util.stream.Stream;
 
 /** Holds the relays, and waits until the old broker has had nothing for any group for a while. */
 final class Drain {
-  private static final Duration PAUSE = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   /** How often a backlog is reported. */
-  private static final long REPORT_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long REPORT_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
-  private final Broker from;
+  private final Broker oldBroker;
   private final List<DrainProof> proofs;
   private final Services services;
   private final Consumer<String> progress;
-  private final Map<String, Long> reportedAt = new HashMap<>();
-  private final Set<Owner> mustLeave = new HashSet<>();
-  private final Optional<Duration> longest;
+  private final Map<String, Long> reportedNanosByObstacle = new HashMap<>();
+  private final Set<Owner> groupsThatMustLeave = new HashSet<>();
+  private final Optional<Duration> maxWait;
   private long waitedNanos;
 
   /**
-   * @param longest the time limit for all waits together
+   * @param maxWait the time limit for all waits together
    */
   Drain(
-      Broker from,
+      Broker oldBroker,
       MovePlan plan,
       Services services,
-      Optional<Duration> longest,
+      Optional<Duration> maxWait,
       Consumer<String> progress) {
-    this.from = from;
-    this.longest = longest;
-    this.proofs = plan.topics().stream().map(topic -> new DrainProof(from, topic)).toList();
+    this.oldBroker = oldBroker;
+    this.maxWait = maxWait;
+    this.proofs = plan.topics().stream().map(topic -> new DrainProof(oldBroker, topic)).toList();
     this.services = services;
     this.progress = progress;
     proofs.forEach(DrainProof::watchArrivals);
   }
 
   /** Returns an obstacle for each group that has not finished its messages on the old broker. */
-  List<Obstacle> unfinished(boolean last) {
-    return proofs.stream().flatMap(proof -> proof.unfinished(last).stream()).toList();
+  List<Obstacle> findUnfinishedGroups(boolean finalCheck) {
+    return proofs.stream()
+        .flatMap(proof -> proof.findUnfinishedGroups(finalCheck).stream())
+        .toList();
   }
 
   /**
    * Waits until no group has messages but lacks a consumer. It does not hold the relays, which a
    * stopped group would keep held for nothing.
    *
-   * @throws IllegalStateException as {@link #await}
+   * @throws IllegalStateException as {@link #awaitDrained}
    */
   void awaitConsumers() throws InterruptedException {
-    until(() -> proofs.stream().flatMap(proof -> proof.stopped().stream()).toList());
+    awaitNoObstacles(
+        () -> proofs.stream().flatMap(proof -> proof.findStoppedGroups().stream()).toList());
   }
 
   /**
@@ -71,35 +74,35 @@ final class Drain {
    * @param leaving groups that must also be seen without members
    * @throws IllegalStateException if something is still in the way after the longest wait
    */
-  void await(Duration quiet, Set<Owner> leaving) throws InterruptedException {
-    mustLeave.addAll(leaving);
-    until(
+  void awaitDrained(Duration quiet, Set<Owner> leaving) throws InterruptedException {
+    groupsThatMustLeave.addAll(leaving);
+    awaitNoObstacles(
         () -> {
-          List<Obstacle> found = obstacles();
-          return found.isEmpty() ? watch(quiet) : found;
+          List<Obstacle> found = holdRelaysAndFindObstacles();
+          return found.isEmpty() ? watchQuietPeriod(quiet) : found;
         });
   }
 
   private interface Look {
-    List<Obstacle> obstacles() throws InterruptedException;
+    List<Obstacle> findObstacles() throws InterruptedException;
   }
 
-  private void until(Look look) throws InterruptedException {
+  private void awaitNoObstacles(Look look) throws InterruptedException {
     long begun = System.nanoTime() - waitedNanos;
     while (true) {
-      List<Obstacle> found = look.obstacles();
+      List<Obstacle> found = look.findObstacles();
       waitedNanos = System.nanoTime() - begun;
       if (found.isEmpty()) {
         return;
       }
-      if (longest.isPresent() && waitedNanos > longest.get().toNanos()) {
+      if (maxWait.isPresent() && waitedNanos > maxWait.get().toNanos()) {
         throw new IllegalStateException(
             found.stream()
                 .map(one -> "Still waiting for " + one.text())
                 .collect(Collectors.joining("\n")));
       }
-      found.forEach(this::report);
-      Threads.pause(Machine.REAL, PAUSE);
+      found.forEach(this::reportObstacle);
+      Threads.pause(Machine.REAL, POLL_INTERVAL);
     }
   }
 
@@ -107,10 +110,10 @@ final class Drain {
    * Returns what the move still waits for. It holds the relays again each time, since a service may
    * have written its first placement meanwhile.
    */
-  private List<Obstacle> obstacles() {
-    services.hold();
+  private List<Obstacle> holdRelaysAndFindObstacles() {
+    services.holdRelays();
     List<Obstacle> relays =
-        services.stillSending().stream()
+        services.outboxesStillSending().stream()
             .map(
                 name ->
                     new Obstacle(
@@ -121,15 +124,16 @@ final class Drain {
     if (!relays.isEmpty()) {
       return relays;
     }
-    mustLeave.removeIf(
+    groupsThatMustLeave.removeIf(
         group ->
-            !from.admin()
+            !oldBroker
+                .admin()
                 .hasMembers(group.topic().orElseThrow(), group.name())
                 .value()
                 .orElse(true));
-    List<Obstacle> unfinished = unfinished(false);
+    List<Obstacle> unfinished = findUnfinishedGroups(false);
     return unfinished.isEmpty()
-        ? mustLeave.stream()
+        ? groupsThatMustLeave.stream()
             .map(
                 group ->
                     new Obstacle(
@@ -140,30 +144,31 @@ final class Drain {
         : unfinished;
   }
 
-  private List<Obstacle> watch(Duration quiet) throws InterruptedException {
-    report(new Obstacle(Durations.words(quiet) + " without a new message on the old broker", 0));
-    var unused = arrivals();
+  private List<Obstacle> watchQuietPeriod(Duration quiet) throws InterruptedException {
+    reportObstacle(
+        new Obstacle(Durations.format(quiet) + " without a new message on the old broker", 0));
+    var unused = findNewArrivals();
     long begun = System.nanoTime();
     do {
-      Threads.pause(Machine.REAL, quiet.compareTo(PAUSE) < 0 ? quiet : PAUSE);
-      List<Obstacle> found = obstacles();
+      Threads.pause(Machine.REAL, quiet.compareTo(POLL_INTERVAL) < 0 ? quiet : POLL_INTERVAL);
+      List<Obstacle> found = holdRelaysAndFindObstacles();
       if (!found.isEmpty()) {
-        return Stream.concat(arrivals().stream(), found.stream()).toList();
+        return Stream.concat(findNewArrivals().stream(), found.stream()).toList();
       }
     } while (System.nanoTime() - begun < quiet.toNanos());
-    return Stream.concat(unfinished(true).stream(), arrivals().stream()).toList();
+    return Stream.concat(findUnfinishedGroups(true).stream(), findNewArrivals().stream()).toList();
   }
 
-  private List<Obstacle> arrivals() {
-    return proofs.stream().flatMap(proof -> proof.arrivals().stream()).toList();
+  private List<Obstacle> findNewArrivals() {
+    return proofs.stream().flatMap(proof -> proof.findNewArrivals().stream()).toList();
   }
 
-  private void report(Obstacle obstacle) {
+  private void reportObstacle(Obstacle obstacle) {
     long now = System.nanoTime();
-    Long last = reportedAt.get(obstacle.text());
+    Long last = reportedNanosByObstacle.get(obstacle.text());
     boolean counts = obstacle.messages() > 0;
-    if (last == null || (counts && now - last > REPORT_NANOS)) {
-      reportedAt.put(obstacle.text(), now);
+    if (last == null || (counts && now - last > REPORT_INTERVAL_NANOS)) {
+      reportedNanosByObstacle.put(obstacle.text(), now);
       progress.accept(
           "Waiting for " + obstacle.text() + (counts ? " (" + obstacle.messages() + " left)" : ""));
     }

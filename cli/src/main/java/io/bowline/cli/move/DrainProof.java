@@ -31,17 +31,17 @@ final class DrainProof {
   private final String topic;
 
   /** A group without members, whose backlog shows arrivals that the others finish at once. */
-  private final String witness = Broker.NAME + "." + UUID.randomUUID();
+  private final String witnessGroup = Broker.MOVE_SOURCE + "." + UUID.randomUUID();
 
-  private long witnessed;
+  private long witnessedMessages;
 
   /** The groups whose queues were seen to have a message, and have had no member since. */
-  private final Set<String> unread = new HashSet<>();
+  private final Set<String> groupsWithUnreadMessages = new HashSet<>();
 
   /** The groups whose queues were seen empty and without members. */
-  private final Set<String> emptied = new HashSet<>();
+  private final Set<String> emptiedGroups = new HashSet<>();
 
-  private boolean refilled;
+  private boolean emptiedQueueRefilled;
 
   DrainProof(Broker broker, TopicSpec spec) {
     this.broker = broker;
@@ -49,40 +49,45 @@ final class DrainProof {
     this.topic = spec.topic();
   }
 
-  /** Starts to watch the topic for new messages. It must be called before {@link #arrivals}. */
+  /**
+   * Starts to watch the topic for new messages. It must be called before {@link #findNewArrivals}.
+   */
   void watchArrivals() {
-    if (broker.keepsLog()) {
-      broker.startGroup(topic, witness, Optional.empty());
+    if (broker.hasSharedLog()) {
+      broker.startGroup(topic, witnessGroup, Optional.empty());
     }
   }
 
   /**
    * Returns an obstacle for each group that has not finished its messages.
    *
-   * @param last whether empty queues are read too, since one without a leader is counted as empty
+   * @param finalCheck whether empty queues are read too, since one without a leader is counted as
+   *     empty
    */
-  List<Obstacle> unfinished(boolean last) {
-    return spec.groups().stream().flatMap(group -> unfinished(group, last).stream()).toList();
+  List<Obstacle> findUnfinishedGroups(boolean finalCheck) {
+    return spec.groups().stream()
+        .flatMap(group -> findObstacleOfGroup(group, finalCheck).stream())
+        .toList();
   }
 
   /**
    * Returns how many messages wait for a group at most, or 0 if all are seen to be watermarks.
    * Changes nothing.
    */
-  long waiting(String group) {
+  long countWaitingMessages(String group) {
     Backlog left = broker.admin().backlog(topic, group);
-    return left.messages() > 0 && (!broker.keepsLog() || waitsInLog(group, left))
+    return left.messages() > 0 && (!broker.hasSharedLog() || hasBacklogInLog(group, left))
         ? left.messages()
         : 0;
   }
 
   /** The groups that have messages, and are known to have no consumer. */
-  List<Obstacle> stopped() {
+  List<Obstacle> findStoppedGroups() {
     return spec.groups().stream()
         .filter(group -> !broker.admin().hasMembers(topic, group).value().orElse(true))
         .flatMap(
             group ->
-                unfinished(group, false).filter(left -> left.messages() > 0).stream()
+                findObstacleOfGroup(group, false).filter(left -> left.messages() > 0).stream()
                     .map(
                         left ->
                             new Obstacle(
@@ -92,12 +97,12 @@ final class DrainProof {
         .toList();
   }
 
-  private Optional<Obstacle> unfinished(String group, boolean last) {
+  private Optional<Obstacle> findObstacleOfGroup(String group, boolean finalCheck) {
     boolean held = broker.admin().holdsUncounted(topic, group);
     Backlog left = broker.admin().backlog(topic, group);
     held |= broker.admin().holdsUncounted(topic, group);
     if (held || left.messages() == 0) {
-      unread.remove(group);
+      groupsWithUnreadMessages.remove(group);
     }
     String who = "group " + group + " of " + topic;
     if (left.quality() == Backlog.Quality.ESTIMATE) {
@@ -115,11 +120,11 @@ final class DrainProof {
               0));
     }
     boolean waits =
-        broker.keepsLog()
-            ? left.messages() > 0 && waitsInLog(group, left)
-            : held || ((last || left.messages() > 0) && hasMessageInQueues(group));
-    if (!waits && !broker.keepsLog()) {
-      emptied.add(group);
+        broker.hasSharedLog()
+            ? left.messages() > 0 && hasBacklogInLog(group, left)
+            : held || ((finalCheck || left.messages() > 0) && hasMessageInQueues(group));
+    if (!waits && !broker.hasSharedLog()) {
+      emptiedGroups.add(group);
     }
     return waits
         ? Optional.of(
@@ -131,14 +136,14 @@ final class DrainProof {
         : Optional.empty();
   }
 
-  private boolean waitsInLog(String group, Backlog left) {
+  private boolean hasBacklogInLog(String group, Backlog left) {
     return !left.heldBack().isEmpty() || hasMessageInLog(group, left);
   }
 
   private boolean hasMessageInLog(String group, Backlog counted) {
-    try (BacklogCursor cursor = browse(group)) {
+    try (BacklogCursor cursor = openCursor(group)) {
       while (!cursor.isAtEnd()) {
-        if (!messages(cursor).isEmpty()) {
+        if (!readNextMessages(cursor).isEmpty()) {
           return true;
         }
       }
@@ -154,7 +159,7 @@ final class DrainProof {
 
   /** Joins the group and removes watermarks. Other messages return to their queues. */
   private boolean hasMessageInQueues(String group) {
-    if (unread.contains(group)) {
+    if (groupsWithUnreadMessages.contains(group)) {
       return true;
     }
     int lanes = broker.transport().lanes(topic);
@@ -165,8 +170,8 @@ final class DrainProof {
         next = member.poll(lanes, READ_WAIT);
         for (Delivery delivery : next) {
           if (!Watermark.is(delivery.asReceived())) {
-            unread.add(group);
-            refilled |= emptied.remove(group);
+            groupsWithUnreadMessages.add(group);
+            emptiedQueueRefilled |= emptiedGroups.remove(group);
             return true;
           }
           member.accept(delivery);
@@ -180,18 +185,18 @@ final class DrainProof {
   }
 
   /** Whether a message has arrived since the last call. */
-  Optional<Obstacle> arrivals() {
-    boolean arrived = refilled;
-    refilled = false;
-    if (broker.keepsLog()) {
-      long before = witnessed;
-      witnessed = 0;
-      try (BacklogCursor cursor = browse(witness)) {
+  Optional<Obstacle> findNewArrivals() {
+    boolean arrived = emptiedQueueRefilled;
+    emptiedQueueRefilled = false;
+    if (broker.hasSharedLog()) {
+      long before = witnessedMessages;
+      witnessedMessages = 0;
+      try (BacklogCursor cursor = openCursor(witnessGroup)) {
         while (!cursor.isAtEnd()) {
-          witnessed += messages(cursor).size();
+          witnessedMessages += readNextMessages(cursor).size();
         }
       }
-      arrived = witnessed != before;
+      arrived = witnessedMessages != before;
     }
     return !arrived
         ? Optional.empty()
@@ -202,7 +207,7 @@ final class DrainProof {
                 0));
   }
 
-  private BacklogCursor browse(String group) {
+  private BacklogCursor openCursor(String group) {
     return broker
         .admin()
         .browse(topic, group)
@@ -213,7 +218,7 @@ final class DrainProof {
                         .formatted(group, topic, broker)));
   }
 
-  private static List<Delivery> messages(BacklogCursor cursor) {
+  private static List<Delivery> readNextMessages(BacklogCursor cursor) {
     return cursor.next(READ_WAIT).stream().filter(one -> !Watermark.is(one.asReceived())).toList();
   }
 

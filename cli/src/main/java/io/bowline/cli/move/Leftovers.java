@@ -13,31 +13,31 @@ import java.util.Optional;
 
 /** Looks for messages on a broker that no consumer will read. Changes nothing. */
 final class Leftovers {
-  private static final String CHECK = "left-behind";
+  private static final String CHECK_NAME = "left-behind";
 
   private Leftovers() {}
 
   /** How many messages a group has at most. On queues, watermarks are among them. */
   private record Left(String topic, String group, long messages) {
-    String where(Broker on) {
+    String describeLocation(Broker on) {
       return "group %s of %s on %s".formatted(group, topic, on);
     }
 
-    Check check(Broker on) {
-      return Check.critical(CHECK, where(on));
+    Check toCheck(Broker on) {
+      return Check.critical(CHECK_NAME, describeLocation(on));
     }
 
-    String counted() {
+    String describeCount() {
       return "up to " + Plural.of(messages, "message");
     }
   }
 
-  private static List<Left> on(Broker broker, List<TopicSpec> topics) {
+  private static List<Left> findLeftovers(Broker broker, List<TopicSpec> topics) {
     List<Left> found = new ArrayList<>();
     for (TopicSpec topic : topics) {
       DrainProof proof = new DrainProof(broker, topic);
       for (String group : topic.groups()) {
-        long messages = proof.waiting(group);
+        long messages = proof.countWaitingMessages(group);
         if (messages > 0) {
           found.add(new Left(topic.topic(), group, messages));
         }
@@ -50,11 +50,13 @@ final class Leftovers {
    * Reports the groups that have messages but no known consumer, for which a move would wait
    * without end.
    */
-  static List<Finding> beforeMove(Broker from, MovePlan plan) {
-    return on(from, plan.topics()).stream().flatMap(left -> stopped(from, left).stream()).toList();
+  static List<Finding> checkBeforeMove(Broker from, MovePlan plan) {
+    return findLeftovers(from, plan.topics()).stream()
+        .flatMap(left -> checkForConsumer(from, left).stream())
+        .toList();
   }
 
-  private static Optional<Finding> stopped(Broker from, Left left) {
+  private static Optional<Finding> checkForConsumer(Broker from, Left left) {
     Fact<Boolean> members = from.admin().hasMembers(left.topic, left.group);
     if (members.value().orElse(false)) {
       return Optional.empty();
@@ -62,29 +64,29 @@ final class Leftovers {
     boolean known = members.value().isPresent();
     return Optional.of(
         new Finding(
-            Check.warning("consumers", left.where(from)),
+            Check.warning("consumers", left.describeLocation(from)),
             known ? Status.FAIL : Status.UNVERIFIABLE,
-            left.counted() + ", and " + (known ? "no consumer" : members.why()),
+            left.describeCount() + ", and " + (known ? "no consumer" : members.why()),
             "The move cannot end before the group has finished them.",
             "Run a consumer with the old address, or give the group up with --skip-group"));
   }
 
   /** What has arrived on the old broker since a move. */
-  static List<Finding> afterMove(Broker from, MovePlan plan) {
-    return on(from, plan.topics()).stream()
+  static List<Finding> checkAfterMove(Broker from, MovePlan plan) {
+    return findLeftovers(from, plan.topics()).stream()
         .map(
             left ->
-                from.keepsLog()
-                    ? left.check(from)
+                from.hasSharedLog()
+                    ? left.toCheck(from)
                         .fail(
-                            left.counted(),
+                            left.describeCount(),
                             "They have arrived since the move.",
                             "Find their sender with bowline tail. To have them processed, move"
                                 + " back, and then move again")
                     : new Finding(
-                        left.check(from),
+                        left.toCheck(from),
                         Status.UNVERIFIABLE,
-                        left.counted() + ", which may be watermarks",
+                        left.describeCount() + ", which may be watermarks",
                         "A dry run does not read queues.",
                         "Repeat the command without --dry-run"))
         .toList();
@@ -94,13 +96,13 @@ final class Leftovers {
    * Reports the messages on the new broker from senders that got its address before the move was
    * cancelled.
    */
-  static List<Finding> afterCancel(Broker to, List<TopicSpec> topics) {
-    return on(to, topics).stream()
+  static List<Finding> checkAfterCancel(Broker to, List<TopicSpec> topics) {
+    return findLeftovers(to, topics).stream()
         .map(
             left ->
-                left.check(to)
+                left.toCheck(to)
                     .fail(
-                        left.counted(),
+                        left.describeCount(),
                         "They were sent to the new broker, where no consumer reads them.",
                         "Give their senders the old address again, and keep the new broker's"
                             + " topics: the messages are processed once you have repeated and"
@@ -114,7 +116,7 @@ final class Leftovers {
    */
   static Finding unknownAfterCancel(String why) {
     return new Finding(
-        Check.critical(CHECK, "the new broker"),
+        Check.critical(CHECK_NAME, "the new broker"),
         Status.UNVERIFIABLE,
         why,
         "It may hold messages of senders that have its address already.",

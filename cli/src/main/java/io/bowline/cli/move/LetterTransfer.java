@@ -34,29 +34,30 @@ final class LetterTransfer {
   private static final Duration NO_LIMIT = Duration.ofDays(365);
 
   /** The most letters that are recognised as copied; further ones may be copied twice. */
-  private static final int MAX_KNOWN = 1_000_000;
+  private static final int MAX_FINGERPRINTS = 1_000_000;
 
   /** The most topics that are named because their letters stay. */
-  private static final int MAX_STAYING = 100;
+  private static final int MAX_STAYING_TOPICS = 100;
 
   /** A header that is left out of copies, since it refers to a queue of the old broker. */
-  private static final String KEPT_FOR = DeadLetterHeaders.PREFIX + "kept-for";
+  private static final String KEPT_FOR_HEADER = DeadLetterHeaders.PREFIX + "kept-for";
 
-  private final Broker from;
-  private final Broker to;
+  private final Broker oldBroker;
+  private final Broker newBroker;
   private final String topic;
   private final String group;
-  private final Set<String> origins;
-  private final Set<String> staying = new TreeSet<>();
-  private final Set<UUID> copied = new HashSet<>();
+  private final Set<String> movingTopics;
+  private final Set<String> stayingTopics = new TreeSet<>();
+  private final Set<UUID> copiedFingerprints = new HashSet<>();
 
   /**
-   * @param origins the topics that move
+   * @param movingTopics the topics that move
    */
-  LetterTransfer(Broker from, Broker to, String topic, String group, Set<String> origins) {
-    this.origins = origins;
-    this.from = from;
-    this.to = to;
+  LetterTransfer(
+      Broker oldBroker, Broker newBroker, String topic, String group, Set<String> movingTopics) {
+    this.movingTopics = movingTopics;
+    this.oldBroker = oldBroker;
+    this.newBroker = newBroker;
     this.topic = topic;
     this.group = group;
   }
@@ -70,32 +71,32 @@ final class LetterTransfer {
   }
 
   /** The topics whose letters were seen and left on the old broker. */
-  Set<String> staying() {
-    return staying;
+  Set<String> stayingTopics() {
+    return stayingTopics;
   }
 
-  private boolean moves(Received letter) {
+  private boolean isOfMovingTopic(Received letter) {
     String origin = letter.headers().get(DeadLetterHeaders.TOPIC);
-    return origin == null || origins.contains(origin);
+    return origin == null || movingTopics.contains(origin);
   }
 
-  private boolean movesFromOld(Received letter) {
-    boolean moves = moves(letter);
-    if (!moves && staying.size() < MAX_STAYING) {
-      staying.add(letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, ""));
+  private boolean selectOrRecordStaying(Received letter) {
+    boolean moves = isOfMovingTopic(letter);
+    if (!moves && stayingTopics.size() < MAX_STAYING_TOPICS) {
+      stayingTopics.add(letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, ""));
     }
     return moves;
   }
 
   /** Passes the letters on the old broker to a reader, and changes nothing. */
-  DeadLetterSummary read(Consumer<Received> reader) {
-    return read(letters(from).where(this::movesFromOld), reader);
+  DeadLetterSummary readFromOldBroker(Consumer<Received> reader) {
+    return readOrRethrow(lettersOn(oldBroker).where(this::selectOrRecordStaying), reader);
   }
 
   /**
    * Reads letters, and rethrows a failure of the reader, which the replay would turn into a remark.
    */
-  private static DeadLetterSummary read(ReplayBuilder letters, Consumer<Received> reader) {
+  private static DeadLetterSummary readOrRethrow(ReplayBuilder letters, Consumer<Received> reader) {
     List<RuntimeException> failures = new ArrayList<>();
     DeadLetterSummary summary =
         letters.read(
@@ -114,33 +115,35 @@ final class LetterTransfer {
     return summary;
   }
 
-  private ReplayBuilder letters(Broker on) {
+  private ReplayBuilder lettersOn(Broker on) {
     return on.bowline().replay(topic, group).join();
   }
 
   /** Copies what can be read without changing the old broker. */
-  void copy(ReliableProducer producer) {
-    to.transport()
+  void copyLetters(ReliableProducer producer) {
+    newBroker
+        .transport()
         .capability(LetterQueues.class)
         .ifPresent(queues -> queues.keepLetters(topic, group));
-    boolean mayBeOne = from.identity().match(to.identity()) == BrokerIdentity.Match.UNKNOWN;
+    boolean mayBeOne =
+        oldBroker.identity().match(newBroker.identity()) == BrokerIdentity.Match.UNKNOWN;
     Set<UUID> stamped = new HashSet<>();
-    read(
-        letters(to).where(this::moves),
+    readOrRethrow(
+        lettersOn(newBroker).where(this::isOfMovingTopic),
         letter -> {
-          remember(letter);
-          if (mayBeOne && stamped.size() < MAX_KNOWN) {
-            stamped.add(withStamp(letter));
+          rememberAsCopied(letter);
+          if (mayBeOne && stamped.size() < MAX_FINGERPRINTS) {
+            stamped.add(fingerprintWithStamp(letter));
           }
         });
-    read(
+    readFromOldBroker(
         letter -> {
-          if (mayBeOne && stamped.contains(withStamp(letter))) {
+          if (mayBeOne && stamped.contains(fingerprintWithStamp(letter))) {
             throw new IllegalStateException(
                 "%s and %s seem to be the same broker, since both have dead letter %s, and neither has a copy of it. A new host name needs no move"
-                    .formatted(from, to, letter.id()));
+                    .formatted(oldBroker, newBroker, letter.id()));
           }
-          copy(letter, producer);
+          copyLetter(letter, producer);
         });
   }
 
@@ -148,59 +151,59 @@ final class LetterTransfer {
    * Returns a fingerprint that differs between a letter and its copy, since the copy gets a stamp
    * of its own.
    */
-  private static UUID withStamp(Received letter) {
-    return UUID.nameUUIDFromBytes((fingerprint(letter) + " " + letter.stamp()).getBytes(UTF_8));
+  private static UUID fingerprintWithStamp(Received letter) {
+    return UUID.nameUUIDFromBytes((fingerprintOf(letter) + " " + letter.stamp()).getBytes(UTF_8));
   }
 
   /**
    * Copies the remaining letters, and removes all copied ones from the old broker, so that no
    * replay sends them there.
    */
-  long finish(ReliableProducer producer, String who) {
-    DeadLetterSummary left = read(letter -> {});
+  long copyRestAndDiscard(ReliableProducer producer, String who) {
+    DeadLetterSummary left = readFromOldBroker(letter -> {});
     if (left.complete() && left.letters() == 0) {
       return 0; // a discard would write the letters that stay back, for nothing
     }
     DiscardReport report =
-        letters(from)
+        lettersOn(oldBroker)
             .by(who)
             .where(
                 letter -> {
-                  if (!movesFromOld(letter)) {
+                  if (!selectOrRecordStaying(letter)) {
                     return false;
                   }
-                  copy(letter, producer);
+                  copyLetter(letter, producer);
                   return true;
                 })
             .discard(NO_LIMIT);
     if (!report.complete()) {
       throw new IllegalStateException(
           "Some dead letters of %s are still on %s: %s"
-              .formatted(this, from, Objects.toString(report.trouble(), report.end().name())));
+              .formatted(this, oldBroker, Objects.toString(report.trouble(), report.end().name())));
     }
     return report.discarded();
   }
 
   /** Copies one letter and waits for its confirm, so that no letter overtakes a refused one. */
-  private void copy(Received letter, ReliableProducer producer) {
-    if (copied.contains(fingerprint(letter))) {
+  private void copyLetter(Received letter, ReliableProducer producer) {
+    if (copiedFingerprints.contains(fingerprintOf(letter))) {
       return;
     }
     try {
-      producer.send(Message.copyOf(letter, topic).withoutHeaders(KEPT_FOR::equals)).join();
+      producer.send(Message.copyOf(letter, topic).withoutHeaders(KEPT_FOR_HEADER::equals)).join();
     } catch (CompletionException failed) {
       Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
       throw new IllegalStateException(
           "Dead letter %s of group %s in %s was not copied to %s: %s. Fix the cause, or replay or discard that letter"
-              .formatted(letter.id(), group, topic, to, cause.getMessage()),
+              .formatted(letter.id(), group, topic, newBroker, cause.getMessage()),
           cause);
     }
-    remember(letter);
+    rememberAsCopied(letter);
   }
 
-  private void remember(Received letter) {
-    if (copied.size() < MAX_KNOWN) {
-      copied.add(fingerprint(letter));
+  private void rememberAsCopied(Received letter) {
+    if (copiedFingerprints.size() < MAX_FINGERPRINTS) {
+      copiedFingerprints.add(fingerprintOf(letter));
     }
   }
 
@@ -208,7 +211,7 @@ final class LetterTransfer {
    * Identifies a dead letter by more than its id: one message can fail several times, and other
    * clients may give two messages one id.
    */
-  private static UUID fingerprint(Received letter) {
+  private static UUID fingerprintOf(Received letter) {
     String facts =
         Stream.of(
                 DeadLetterHeaders.AT,

@@ -22,40 +22,41 @@ import java.util.function.Consumer;
 
 /** The steps of a move, each of which can be repeated. */
 final class Move {
-  private final Broker from;
-  private final Broker to;
+  private final Broker oldBroker;
+  private final Broker newBroker;
   private final Services services;
   private final MovePlan plan;
   private final Consumer<String> progress;
   private final MovePlan.Request request;
-  private final boolean repeated;
+  private final boolean alreadyMoved;
   private final List<LetterTransfer> transfers = new ArrayList<>();
   private final List<Finding> findings = new ArrayList<>();
-  private final List<Finding> unread = new ArrayList<>();
+  private final List<Finding> incompleteReadFindings = new ArrayList<>();
   private final Set<String> groupsWithLetters = new HashSet<>();
 
   /** Plans the move by querying the brokers and the stores, and changes nothing. */
   Move(
       MovePlan.Request request,
-      Broker from,
-      Broker to,
+      Broker oldBroker,
+      Broker newBroker,
       Services services,
       Consumer<String> progress) {
     this.request = request;
-    this.from = from;
-    this.to = to;
+    this.oldBroker = oldBroker;
+    this.newBroker = newBroker;
     this.services = services;
-    this.plan = MovePlan.of(request, from, to, services);
-    this.repeated = services.allHaveMoved();
+    this.plan = MovePlan.of(request, oldBroker, newBroker, services);
+    this.alreadyMoved = services.allHaveMoved();
     findings.addAll(plan.findings());
     this.progress = progress;
-    plan.letters()
+    plan.groupsByLetterTopic()
         .forEach(
             (topic, groups) ->
                 groups.forEach(
                     group ->
                         transfers.add(
-                            new LetterTransfer(from, to, topic, group, request.topics()))));
+                            new LetterTransfer(
+                                oldBroker, newBroker, topic, group, request.topics()))));
   }
 
   MovePlan plan() {
@@ -64,7 +65,7 @@ final class Move {
 
   /** Whether an earlier run has moved everything, so that this one checks what is left. */
   boolean isRepeated() {
-    return repeated;
+    return alreadyMoved;
   }
 
   /** What is wrong or could not be checked, as of now. */
@@ -73,35 +74,35 @@ final class Move {
   }
 
   /** The other topics that the stores or the dead letters show to be on the old broker. */
-  Set<String> staying() {
+  Set<String> stayingTopics() {
     Set<String> topics = new TreeSet<>();
-    services.onOld().forEach(one -> topics.add(one.topic()));
-    transfers.forEach(transfer -> topics.addAll(transfer.staying()));
+    services.placementsOnOldBroker().forEach(one -> topics.add(one.topic()));
+    transfers.forEach(transfer -> topics.addAll(transfer.stayingTopics()));
     topics.removeAll(request.topics());
     return topics;
   }
 
   /** Shows what is to be moved, and changes nothing; returns the number of dead letters. */
-  long survey() {
-    List<Placement> recorded = services.all();
+  long reportWhatMoves() {
+    List<Placement> recorded = services.placementsOfTopics();
     for (TopicSpec topic : plan.topics()) {
       progress.accept(
           "Topic %s: %s on %s, %s on %s"
               .formatted(
                   topic.topic(),
-                  Plural.of(from.transport().lanes(topic.topic()), "lane"),
-                  from,
+                  Plural.of(oldBroker.transport().lanes(topic.topic()), "lane"),
+                  oldBroker,
                   topic.lanes(),
-                  to));
-      long limit = limit(topic.topic());
-      if (limit == Long.MAX_VALUE && !repeated) {
+                  newBroker));
+      long limit = maxMessageBytes(topic.topic());
+      if (limit == Long.MAX_VALUE && !alreadyMoved) {
         findings.add(
-            Check.notice("message-size", "topic " + topic.topic() + " on " + to)
+            Check.notice("message-size", "topic " + topic.topic() + " on " + newBroker)
                 .unverifiable(
                     "the broker does not report its limit",
                     "Compare it with your largest messages yourself"));
       }
-      if (limit < from.admin().maxMessageBytes(topic.topic()).orElse(0)) {
+      if (limit < oldBroker.admin().maxMessageBytes(topic.topic()).orElse(0)) {
         progress.accept(
             "  the new broker takes messages only up to %s bytes, which is less than before"
                 .formatted(limit));
@@ -124,7 +125,7 @@ final class Move {
             "  group %s: a backlog of %s%s"
                 .formatted(
                     group,
-                    from.admin().backlog(topic.topic(), group).messages(),
+                    oldBroker.admin().backlog(topic.topic(), group).messages(),
                     stored
                         ? ""
                         : ". No --store knows it: keep its consumers off the new broker until the"
@@ -133,12 +134,12 @@ final class Move {
     }
     long letters = 0;
     for (LetterTransfer transfer : transfers) {
-      long limit = limit(transfer.topic());
+      long limit = maxMessageBytes(transfer.topic());
       DeadLetterSummary found =
-          transfer.read(
+          transfer.readFromOldBroker(
               letter -> {
                 if (letter.body().length > limit) {
-                  throw tooLarge(
+                  throw tooLargeFailure(
                       "Dead letter " + letter.id() + " in " + transfer.topic(),
                       limit,
                       "replay or discard it");
@@ -149,14 +150,14 @@ final class Move {
               + Plural.of(found.letters(), "dead letter")
               + " of "
               + transfer);
-      if (!transfer.staying().isEmpty()) {
-        progress.accept("  those of %s stay with their topics".formatted(transfer.staying()));
+      if (!transfer.stayingTopics().isEmpty()) {
+        progress.accept("  those of %s stay with their topics".formatted(transfer.stayingTopics()));
       }
       if (found.letters() > 0 || !found.complete()) {
         groupsWithLetters.add(transfer.group());
       }
       if (!found.complete()) {
-        unread.add(
+        incompleteReadFindings.add(
             new Finding(
                 Check.warning("dead-letters", transfer.toString()),
                 Finding.Status.UNVERIFIABLE,
@@ -169,7 +170,7 @@ final class Move {
     progress.accept(
         "Outboxes to hold: "
             + (plan.outboxes().isEmpty() ? "none" : String.join(", ", plan.outboxes())));
-    services.onOld().stream()
+    services.placementsOnOldBroker().stream()
         .filter(one -> !recorded.contains(one))
         .forEach(
             one ->
@@ -180,31 +181,34 @@ final class Move {
     return letters;
   }
 
-  private long limit(String topic) {
-    return to.admin().maxMessageBytes(topic).orElse(Long.MAX_VALUE);
+  private long maxMessageBytes(String topic) {
+    return newBroker.admin().maxMessageBytes(topic).orElse(Long.MAX_VALUE);
   }
 
   private void requireOutboxesFit() {
     for (TopicSpec topic : plan.topics()) {
-      long limit = limit(topic.topic());
-      Optional<String> message = services.largerThan(topic.topic(), limit);
+      long limit = maxMessageBytes(topic.topic());
+      Optional<String> message = services.findMessageLargerThan(topic.topic(), limit);
       if (message.isPresent()) {
-        throw tooLarge(message.get(), limit, "let it go to the old broker first");
+        throw tooLargeFailure(message.get(), limit, "let it go to the old broker first");
       }
     }
   }
 
-  private IllegalStateException tooLarge(String message, long limit, String otherwise) {
+  private IllegalStateException tooLargeFailure(String message, long limit, String otherwise) {
     return new IllegalStateException(
         "%s is larger than the %s bytes that %s takes. Raise that limit, on the broker and in the address, or %s"
-            .formatted(message, limit, to, otherwise));
+            .formatted(message, limit, newBroker, otherwise));
   }
 
   /** Makes the checks of a dry run that the real run makes by acting. Changes nothing. */
-  void rehearse() {
-    findings.addAll(unread);
-    findings.addAll(repeated ? Leftovers.afterMove(from, plan) : Leftovers.beforeMove(from, plan));
-    findings.addAll(new StoreProof(from, plan, services).unasked());
+  void runDryRunChecks() {
+    findings.addAll(incompleteReadFindings);
+    findings.addAll(
+        alreadyMoved
+            ? Leftovers.checkAfterMove(oldBroker, plan)
+            : Leftovers.checkBeforeMove(oldBroker, plan));
+    findings.addAll(new StoreProof(oldBroker, plan, services).dryRunFindings());
   }
 
   /**
@@ -212,48 +216,54 @@ final class Move {
    *
    * @param timeout of the stores
    */
-  long run(Duration quiet, Optional<Duration> longest, Duration timeout, String who)
+  long run(Duration quiet, Optional<Duration> maxWait, Duration timeout, String who)
       throws InterruptedException {
-    StoreProof stores = new StoreProof(from, plan, services);
-    findings.addAll(stores.confirm(groupsWithLetters, timeout, progress));
-    Set<Owner> leaving = stores.mustLeave();
-    Drain drain = new Drain(from, plan, services, longest, progress);
-    if (repeated) {
+    StoreProof stores = new StoreProof(oldBroker, plan, services);
+    findings.addAll(stores.confirmStoresInUse(groupsWithLetters, timeout, progress));
+    Set<Owner> leaving = stores.groupsThatMustLeave();
+    Drain drain = new Drain(oldBroker, plan, services, maxWait, progress);
+    if (alreadyMoved) {
       requireNothingLeftBehind(drain);
     }
-    plan.create(to);
-    try (ReliableProducer producer = to.bowline().producer(Broker.NAME).open()) {
+    plan.createTopicsAndGroups(newBroker);
+    try (ReliableProducer producer = newBroker.bowline().producer(Broker.MOVE_SOURCE).open()) {
       // The dead letters are copied first, so that a refusal comes before any service is held.
       // That is put off while a store may still be a copy.
       progress.accept(
           "The new broker has the topics"
               + (leaving.isEmpty() ? ". Copying the dead letters" : ""));
       if (leaving.isEmpty()) {
-        transfers.forEach(transfer -> transfer.copy(producer));
+        transfers.forEach(transfer -> transfer.copyLetters(producer));
       }
-      if (services.all().stream().noneMatch(one -> one.state() == State.MOVING)) {
+      if (services.placementsOfTopics().stream().noneMatch(one -> one.state() == State.MOVING)) {
         drain.awaitConsumers();
       }
-      services.include(request.outboxes(), from.transport()::lanes);
-      drain.await(quiet, leaving);
+      services.addOutboxPlacements(request.outboxes(), oldBroker.transport()::lanes);
+      drain.awaitDrained(quiet, leaving);
       progress.accept("The old broker has nothing left for the groups " + plan.groups());
-      transfers.forEach(transfer -> transfer.copy(producer));
-      MovePlan.requireWholeOutboxes(request, from, services); // rows have been added meanwhile
+      transfers.forEach(transfer -> transfer.copyLetters(producer));
+      MovePlan.requireWholeOutboxes(request, oldBroker, services); // rows have been added meanwhile
       requireOutboxesFit();
       services.moveDeletedTopics(request.outboxes());
-      services.change(one -> one.movedTo(to.identity(), to.transport().lanes(one.topic())));
+      services.changePlacements(
+          one -> one.movedTo(newBroker.identity(), newBroker.transport().lanes(one.topic())));
       progress.accept("Removing the copied dead letters from the old broker");
-      return transfers.stream().mapToLong(transfer -> transfer.finish(producer, who)).sum();
+      return transfers.stream()
+          .mapToLong(transfer -> transfer.copyRestAndDiscard(producer, who))
+          .sum();
     }
   }
 
   private void requireNothingLeftBehind(Drain drain) {
     long left =
-        drain.unfinished(false).stream().mapToLong(DrainProof.Obstacle::messages).max().orElse(0);
+        drain.findUnfinishedGroups(false).stream()
+            .mapToLong(DrainProof.Obstacle::messages)
+            .max()
+            .orElse(0);
     if (left > 0) {
       throw new IllegalStateException(
           "Up to %s arrived on %s since the move. Find their sender with bowline tail. To have them processed, move back, and then move again"
-              .formatted(Plural.of(left, "message has", "messages have"), from));
+              .formatted(Plural.of(left, "message has", "messages have"), oldBroker));
     }
   }
 }

@@ -80,7 +80,7 @@ public final class MoveCommand extends Subcommand {
       names = "--skip-group",
       paramLabel = "GROUP",
       description = "A group whose messages may be left behind; may be repeated.")
-  private Set<String> skipped = new LinkedHashSet<>();
+  private Set<String> skippedGroups = new LinkedHashSet<>();
 
   @Option(
       names = "--dead-letters",
@@ -105,13 +105,13 @@ public final class MoveCommand extends Subcommand {
       paramLabel = "SPAN",
       defaultValue = "10s",
       description = "How long the old broker must get no message, ${DEFAULT-VALUE} by default.")
-  private Duration quiet = Duration.ofSeconds(10);
+  private Duration quietPeriod = Duration.ofSeconds(10);
 
   @Option(
       names = "--wait",
       paramLabel = "SPAN",
       description = "The longest wait for senders and groups; no limit by default.")
-  private @Nullable Duration wait;
+  private @Nullable Duration maxWait;
 
   @Option(
       names = "--cancel",
@@ -121,7 +121,7 @@ public final class MoveCommand extends Subcommand {
   @Option(
       names = "--old-is-gone",
       description = "Lets the services work on the new broker, and gives up what the old one has.")
-  private boolean gone;
+  private boolean oldIsGone;
 
   @Option(
       names = "--keep-both",
@@ -140,17 +140,17 @@ public final class MoveCommand extends Subcommand {
   public Integer call() throws InterruptedException {
     checkOptions();
     List<PlacementStore> records =
-        stores.logins(terminal, brokers.from().timeout()).stream()
+        stores.logins(terminal, brokers.oldBroker().timeout()).stream()
             .map(StoreLogin::placements)
             .toList();
-    if (gone) {
-      return abandon(records);
+    if (oldIsGone) {
+      return abandonOldBroker(records);
     }
-    return cancel || keepBoth ? stay(records) : move(records);
+    return cancel || keepBoth ? cancelOrKeepBoth(records) : runMove(records);
   }
 
   private void checkOptions() {
-    long modes = Stream.of(cancel, gone, keepBoth).filter(set -> set).count();
+    long modes = Stream.of(cancel, oldIsGone, keepBoth).filter(set -> set).count();
     if (modes > 1 || (modes == 1 && stores.isEmpty())) {
       throw new WrongUsage(
           "Give only one of --cancel, --old-is-gone and --keep-both, and a --store with it");
@@ -160,17 +160,18 @@ public final class MoveCommand extends Subcommand {
     }
   }
 
-  private MovePlan.Request request() {
+  private MovePlan.Request buildRequest() {
     return new MovePlan.Request(
         topics,
         groups,
-        skipped,
+        skippedGroups,
         letterTopics,
         outboxes,
         lanes == null ? OptionalInt.empty() : OptionalInt.of(lanes));
   }
 
-  private Services services(List<PlacementStore> records, BrokerIdentity from, BrokerIdentity to) {
+  private Services servicesBetween(
+      List<PlacementStore> records, BrokerIdentity from, BrokerIdentity to) {
     if (!keepBoth && from.match(to).isSame()) {
       throw new WrongUsage(
           "%s and %s are the same broker, by their hosts or their cluster's id. A new host name needs no move"
@@ -179,43 +180,51 @@ public final class MoveCommand extends Subcommand {
     return new Services(records, topics, from, to);
   }
 
-  private int move(List<PlacementStore> records) throws InterruptedException {
-    try (Bowline old = brokers.from().connect();
-        Bowline fresh = brokers.to().connect()) {
+  private int runMove(List<PlacementStore> records) throws InterruptedException {
+    try (Bowline old = brokers.oldBroker().connect();
+        Bowline fresh = brokers.newBroker().connect()) {
       Broker from = Broker.of(old);
       Broker to = Broker.of(fresh);
-      Services services = services(records, from.identity(), to.identity());
+      Services services = servicesBetween(records, from.identity(), to.identity());
       try {
         Move move =
             new Move(
-                request(), from, to, services, output.isJson() ? output::remark : output::print);
-        long letters = move.survey();
+                buildRequest(),
+                from,
+                to,
+                services,
+                output.isJson() ? output::printRemark : output::print);
+        long letters = move.reportWhatMoves();
         if (change.isDryRun()) {
-          move.rehearse();
+          move.runDryRunChecks();
         } else {
-          log("moves %s from %s to %s".formatted(topics, from, to));
+          logChange("moves %s from %s to %s".formatted(topics, from, to));
           letters =
-              move.run(quiet, Optional.ofNullable(wait), brokers.from().timeout(), change.who());
+              move.run(
+                  quietPeriod,
+                  Optional.ofNullable(maxWait),
+                  brokers.oldBroker().timeout(),
+                  change.operatorName());
         }
-        return report(move, letters, from, to);
+        return reportMove(move, letters, from, to);
       } catch (RuntimeException failure) {
-        output.remark(stateAfterFailure(services, failure));
+        output.printRemark(describeStateAfterFailure(services, failure));
         throw failure;
       }
     }
   }
 
   /** The store may be what has failed, and its second failure must not hide the first. */
-  private static String stateAfterFailure(Services services, RuntimeException failure) {
+  private static String describeStateAfterFailure(Services services, RuntimeException failure) {
     try {
-      return state(services);
+      return describeState(services);
     } catch (RuntimeException unread) {
       failure.addSuppressed(unread);
       return "The stores could not be asked whether relays are held. Repeat the command.";
     }
   }
 
-  private static String state(Services services) {
+  private static String describeState(Services services) {
     if (services.allHaveMoved()) {
       return "The services belong to the new broker already. Keep the old one until a repetition of"
           + " the command succeeds.";
@@ -223,22 +232,22 @@ public final class MoveCommand extends Subcommand {
     if (services.anyHasMoved()) {
       return "Services may work on the new broker already. Repeat the command to finish the move.";
     }
-    return services.all().stream().anyMatch(one -> one.state() == State.MOVING)
+    return services.placementsOfTopics().stream().anyMatch(one -> one.state() == State.MOVING)
         ? "Nothing has been moved, and the relays stay held. Repeat the command, or"
             + " run it with --cancel."
         : "Nothing has been moved.";
   }
 
-  private int report(Move move, long letters, Broker from, Broker to) {
+  private int reportMove(Move move, long letters, Broker from, Broker to) {
     MovePlan plan = move.plan();
     List<Finding> findings = move.findings();
-    Set<String> staying = move.staying();
+    Set<String> staying = move.stayingTopics();
     List<String> deploy =
         Stream.concat(
                 plan.groups().stream().map(group -> "the consumers of group " + group),
                 plan.outboxes().stream().map(outbox -> "the relays of outbox " + outbox))
             .toList();
-    output.result(
+    output.printResult(
         Output.fields(
             "topics",
             topics,
@@ -257,11 +266,11 @@ public final class MoveCommand extends Subcommand {
             "fine",
             isFine(findings),
             "findings",
-            findings.stream().map(FindingView::json).toList()),
+            findings.stream().map(FindingView::toJson).toList()),
         () -> {
           findings.forEach(finding -> FindingView.print(output, finding));
           if (change.isDryRun()) {
-            output.print(verdict(findings) + "; nothing was changed");
+            output.print(describeVerdict(findings) + "; nothing was changed");
             return;
           }
           output.print(
@@ -270,7 +279,7 @@ public final class MoveCommand extends Subcommand {
           output.print("Deploy with the new address now, in any order:");
           deploy.forEach(service -> output.print("  " + service));
           output.print("  any other sender");
-          output.print(aboutOld(move, from, staying));
+          output.print(adviceOnOldBroker(move, from, staying));
         });
     boolean unsure =
         findings.stream().anyMatch(one -> one.check().severity() == Finding.Severity.CRITICAL);
@@ -288,14 +297,14 @@ public final class MoveCommand extends Subcommand {
     return findings.stream().anyMatch(one -> one.status() == Finding.Status.FAIL && !one.isFine());
   }
 
-  private static String verdict(List<Finding> findings) {
+  private static String describeVerdict(List<Finding> findings) {
     if (hasFailed(findings)) {
       return "A check has failed";
     }
     return isFine(findings) ? "The checks have passed" : "Not everything could be checked";
   }
 
-  private String aboutOld(Move move, Broker from, Set<String> staying) {
+  private String adviceOnOldBroker(Move move, Broker from, Set<String> staying) {
     if (!isFine(move.findings())) {
       return "Before you switch the old broker off, check what is UNVERIFIABLE above"
           + (move.isRepeated() ? "" : ", and repeat this command");
@@ -313,22 +322,25 @@ public final class MoveCommand extends Subcommand {
                 : "Keep it running for " + String.join(", ", staying));
   }
 
-  private int abandon(List<PlacementStore> records) {
-    try (Bowline fresh = brokers.to().connect()) {
+  private int abandonOldBroker(List<PlacementStore> records) {
+    try (Bowline fresh = brokers.newBroker().connect()) {
       Broker to = Broker.of(fresh);
       Stream<BrokerIdentity> others =
-          recorded(records).filter(known -> !known.match(to.identity()).isSame());
-      Services services = services(records, unreached(brokers.from(), others), to.identity());
-      MovePlan plan = MovePlan.ofStores(request(), to, services);
+          recordedBrokers(records).filter(known -> !known.match(to.identity()).isSame());
+      Services services =
+          servicesBetween(
+              records, identifyWithoutConnecting(brokers.oldBroker(), others), to.identity());
+      MovePlan plan = MovePlan.ofStores(buildRequest(), to, services);
       if (!change.isDryRun()) {
-        plan.create(to);
+        plan.createTopicsAndGroups(to);
       }
       List<Placement> changed =
-          apply(
+          changePlacementsUnlessDryRun(
               services,
               one ->
                   one.movedTo(
-                      to.identity(), MovePlan.lanes(request(), one.topic(), one.lanes(), to)));
+                      to.identity(),
+                      MovePlan.chooseLaneCount(buildRequest(), one.topic(), one.lanes(), to)));
       requireRecord(services, changed);
       return reportChanged(changed, "on " + to + ", without what the old broker had", List.of());
     }
@@ -338,18 +350,19 @@ public final class MoveCommand extends Subcommand {
    * Runs {@code --cancel} or {@code --keep-both}. This works without either broker, since a move is
    * often cancelled because one of them fails.
    */
-  private int stay(List<PlacementStore> records) {
+  private int cancelOrKeepBoth(List<PlacementStore> records) {
     // The targets of unfinished moves are matched first, since the address of the new broker
     // may once have led to the old one.
     Stream<BrokerIdentity> targets =
-        placements(records)
+        readPlacements(records)
             .filter(one -> one.state() == State.MOVING)
             .flatMap(one -> Stream.ofNullable(one.other()));
     Services services =
-        services(
+        servicesBetween(
             records,
-            unreached(brokers.from(), recorded(records)),
-            unreached(brokers.to(), Stream.concat(targets, recorded(records))));
+            identifyWithoutConnecting(brokers.oldBroker(), recordedBrokers(records)),
+            identifyWithoutConnecting(
+                brokers.newBroker(), Stream.concat(targets, recordedBrokers(records))));
     if (keepBoth) {
       List<Placement> changed = services.allowAnywhere(groups, change.isDryRun());
       requireRecord(services, changed);
@@ -361,52 +374,59 @@ public final class MoveCommand extends Subcommand {
               + " the addresses swapped");
     }
     List<Placement> changed =
-        apply(services, one -> one.state() == State.MOVING ? one.with(State.SETTLED, null) : one);
+        changePlacementsUnlessDryRun(
+            services,
+            one -> one.state() == State.MOVING ? one.withState(State.SETTLED, null) : one);
     requireRecord(services, changed);
-    return reportChanged(changed, "on the old broker", leftOnNew(services.all()));
+    return reportChanged(
+        changed, "on the old broker", findLeftoversOnNewBroker(services.placementsOfTopics()));
   }
 
   /**
    * Looks for messages on the new broker. The move is cancelled whatever is found, and also if that
    * broker is unreachable.
    */
-  private List<Finding> leftOnNew(List<Placement> recorded) {
-    try (Bowline fresh = brokers.to().connect()) {
+  private List<Finding> findLeftoversOnNewBroker(List<Placement> recorded) {
+    try (Bowline fresh = brokers.newBroker().connect()) {
       Broker to = Broker.of(fresh);
-      return Leftovers.afterCancel(to, MovePlan.created(request(), to, recorded));
+      return Leftovers.checkAfterCancel(
+          to, MovePlan.findCreatedTopics(buildRequest(), to, recorded));
     } catch (RuntimeException failure) {
       return List.of(
-          Leftovers.unknownAfterCancel(String.valueOf(output.failure(failure.getMessage()))));
+          Leftovers.unknownAfterCancel(String.valueOf(output.hideSecrets(failure.getMessage()))));
     }
   }
 
-  private static Stream<Placement> placements(List<PlacementStore> records) {
-    return records.stream().flatMap(store -> store.all().stream());
+  private static Stream<Placement> readPlacements(List<PlacementStore> records) {
+    return records.stream().flatMap(store -> store.readAll().stream());
   }
 
-  private static Stream<BrokerIdentity> recorded(List<PlacementStore> records) {
-    return placements(records).map(Placement::broker);
+  private static Stream<BrokerIdentity> recordedBrokers(List<PlacementStore> records) {
+    return readPlacements(records).map(Placement::broker);
   }
 
   /**
    * Identifies a broker without connecting: by a record of the stores that matches its address, or
    * else by the address alone.
    */
-  private static BrokerIdentity unreached(Access access, Stream<BrokerIdentity> recorded) {
+  private static BrokerIdentity identifyWithoutConnecting(
+      Access access, Stream<BrokerIdentity> recorded) {
     BrokerAddress address =
-        WrongUsage.checked(() -> BrokerAddress.parse(TypedText.address(access.address())));
+        WrongUsage.wrapIllegalArgument(
+            () -> BrokerAddress.parse(TypedText.cleanAddress(access.address())));
     String namespace =
         address.query().getOrDefault("namespace", address.path().equals("/") ? "" : address.path());
     BrokerIdentity named = BrokerIdentity.of(address, new Cluster(namespace, Set.of(), Set.of()));
     return recorded.filter(known -> known.match(named).isSame()).findFirst().orElse(named);
   }
 
-  private List<Placement> apply(Services services, UnaryOperator<Placement> next) {
-    return change.isDryRun() ? services.changedBy(next) : services.change(next);
+  private List<Placement> changePlacementsUnlessDryRun(
+      Services services, UnaryOperator<Placement> next) {
+    return change.isDryRun() ? services.placementsChangedBy(next) : services.changePlacements(next);
   }
 
   private void requireRecord(Services services, List<Placement> changed) {
-    if (changed.isEmpty() && services.all().isEmpty()) {
+    if (changed.isEmpty() && services.placementsOfTopics().isEmpty()) {
       throw new IllegalStateException(
           "No --store has a record of %s on these brokers: check the names and addresses"
               .formatted(topics));
@@ -417,10 +437,10 @@ public final class MoveCommand extends Subcommand {
     List<String> owners =
         changed.stream().map(one -> one.owner().toString()).distinct().sorted().toList();
     if (!change.isDryRun() && !owners.isEmpty()) {
-      log("lets %s use %s %s".formatted(owners, topics, where));
+      logChange("lets %s use %s %s".formatted(owners, topics, where));
     }
     String verb = change.isDryRun() ? "would continue" : "continues";
-    output.result(
+    output.printResult(
         Output.fields(
             "topics",
             topics,
@@ -431,7 +451,7 @@ public final class MoveCommand extends Subcommand {
             "fine",
             isFine(findings),
             "findings",
-            findings.stream().map(FindingView::json).toList()),
+            findings.stream().map(FindingView::toJson).toList()),
         () -> {
           owners.forEach(owner -> output.print("The %s %s %s".formatted(owner, verb, where)));
           if (owners.isEmpty()) {
@@ -442,7 +462,7 @@ public final class MoveCommand extends Subcommand {
     return Exit.of(!hasFailed(findings));
   }
 
-  private void log(String what) {
-    ChangeLog.record(change.who(), Instant.now(), what);
+  private void logChange(String what) {
+    ChangeLog.record(change.operatorName(), Instant.now(), what);
   }
 }

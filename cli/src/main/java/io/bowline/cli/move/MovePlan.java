@@ -27,12 +27,12 @@ import java.util.stream.Collectors;
  * What a move creates on the new broker, and for whom it waits.
  *
  * @param topics with their groups, and their lanes on the new broker
- * @param letters the dead-letter topics, each with the groups that have letters there
+ * @param groupsByLetterTopic the dead-letter topics, each with the groups that have letters there
  * @param findings what could not be found out
  */
 record MovePlan(
     List<TopicSpec> topics,
-    Map<String, Set<String>> letters,
+    Map<String, Set<String>> groupsByLetterTopic,
     Set<String> outboxes,
     List<Finding> findings) {
   /** What the operator has named. */
@@ -51,35 +51,36 @@ record MovePlan(
    */
   static MovePlan of(Request request, Broker from, Broker to, Services services) {
     services.requireNoOtherMove();
-    List<Placement> readers = readers(request, services);
-    Map<String, Set<String>> letters = letters(request, readers, Set.of());
+    List<Placement> readers = groupPlacements(request, services);
+    Map<String, Set<String>> letters = collectLetterTopics(request, readers, Set.of());
     List<TopicSpec> topics = new ArrayList<>();
     List<Finding> findings = new ArrayList<>();
     for (String topic : request.topics) {
-      int lanes = lanes(request, topic, from.transport().lanes(topic), to);
-      Set<String> groups = groups(request, from, topic, findings);
+      int lanes = chooseLaneCount(request, topic, from.transport().lanes(topic), to);
+      Set<String> groups = findGroups(request, from, topic, findings);
       readers.stream()
           .filter(one -> one.topic().equals(topic))
           .forEach(one -> groups.add(one.owner().name()));
-      groups.removeIf(group -> letters.containsKey(topic) && ReplayGroups.isOne(group));
+      groups.removeIf(group -> letters.containsKey(topic) && ReplayGroups.isReplayGroup(group));
       topics.add(new TopicSpec(topic, lanes, List.copyOf(groups)));
     }
     findings.addAll(checkStores(request, services));
-    request.skippedGroups.forEach(group -> findings.add(skipped(group)));
-    MovePlan plan = new MovePlan(topics, letters, services.outboxes(request.outboxes), findings);
+    request.skippedGroups.forEach(group -> findings.add(skippedGroupFinding(group)));
+    MovePlan plan =
+        new MovePlan(topics, letters, services.affectedOutboxes(request.outboxes), findings);
     plan.findGroupsOfLetters(request, from);
     requireKnown("No topic has the group", request.groups, plan.groups());
     requireKnown("No --store has the outbox", request.outboxes, plan.outboxes);
     requireWholeOutboxes(request, from, services);
-    plan.specs().forEach(to.admin()::plan);
+    plan.requiredTopicSpecs().forEach(to.admin()::plan);
     return plan;
   }
 
   /** A plan for which the old broker is not asked. */
   static MovePlan ofStores(Request request, Broker to, Services services) {
-    List<Placement> readers = readers(request, services);
+    List<Placement> readers = groupPlacements(request, services);
     Map<String, TopicSpec> topics = new TreeMap<>();
-    for (Placement placed : services.all()) {
+    for (Placement placed : services.placementsOfTopics()) {
       String topic = placed.topic();
       Set<String> groups = new TreeSet<>(request.groups);
       readers.stream()
@@ -87,29 +88,32 @@ record MovePlan(
           .forEach(one -> groups.add(one.owner().name()));
       topics.put(
           topic,
-          new TopicSpec(topic, lanes(request, topic, placed.lanes(), to), List.copyOf(groups)));
+          new TopicSpec(
+              topic, chooseLaneCount(request, topic, placed.lanes(), to), List.copyOf(groups)));
     }
     return new MovePlan(
         List.copyOf(topics.values()),
-        letters(request, readers, request.groups),
+        collectLetterTopics(request, readers, request.groups),
         Set.of(),
         List.of());
   }
 
   /** The topics and groups that an unfinished move has created on the new broker. */
-  static List<TopicSpec> created(Request request, Broker to, List<Placement> recorded) {
+  static List<TopicSpec> findCreatedTopics(Request request, Broker to, List<Placement> recorded) {
     List<TopicSpec> topics = new ArrayList<>();
     for (String topic : request.topics) {
       Set<String> groups = new TreeSet<>(request.groups);
       recorded.stream()
           .filter(one -> !one.owner().isOutbox() && one.topic().equals(topic))
           .forEach(one -> groups.add(one.owner().name()));
-      OptionalInt lanes = to.lanes(topic);
+      OptionalInt lanes = to.laneCount(topic);
       if (lanes.isPresent()) {
-        groups.removeIf(group -> !knows(to, topic, group));
+        groups.removeIf(group -> !hasGroup(to, topic, group));
         // Each group gets every message, so any group shows the leftovers.
         if (groups.isEmpty()) {
-          to.admin().groups(topic).stream().filter(group -> !isOfTool(group)).forEach(groups::add);
+          to.admin().groups(topic).stream()
+              .filter(group -> !isCommandLineGroup(group))
+              .forEach(groups::add);
         }
         topics.add(new TopicSpec(topic, lanes.getAsInt(), List.copyOf(groups)));
       }
@@ -118,8 +122,8 @@ record MovePlan(
   }
 
   private static List<Finding> checkStores(Request request, Services services) {
-    List<Integer> unconcerned = services.unconcerned(request.outboxes);
-    if (!unconcerned.isEmpty() && unconcerned.size() == services.stores()) {
+    List<Integer> unconcerned = services.unaffectedStoreNumbers(request.outboxes);
+    if (!unconcerned.isEmpty() && unconcerned.size() == services.storeCount()) {
       throw new IllegalStateException(
           "No --store has a record of %s on these brokers: check the names and addresses. If the services have no store, leave --store out"
               .formatted(request.topics));
@@ -135,7 +139,7 @@ record MovePlan(
         .toList();
   }
 
-  private static Finding skipped(String group) {
+  private static Finding skippedGroupFinding(String group) {
     return new Finding(
         Check.warning("left-behind", "group " + group),
         Finding.Status.UNVERIFIABLE,
@@ -144,14 +148,14 @@ record MovePlan(
         "");
   }
 
-  private static List<Placement> readers(Request request, Services services) {
-    return services.all().stream()
+  private static List<Placement> groupPlacements(Request request, Services services) {
+    return services.placementsOfTopics().stream()
         .filter(
             one -> !one.owner().isOutbox() && !request.skippedGroups.contains(one.owner().name()))
         .toList();
   }
 
-  private static Map<String, Set<String>> letters(
+  private static Map<String, Set<String>> collectLetterTopics(
       Request request, List<Placement> readers, Set<String> ofNamedTopics) {
     Map<String, Set<String>> letters = new TreeMap<>();
     request.letterTopics.forEach(dead -> letters.put(dead, new TreeSet<>(ofNamedTopics)));
@@ -168,8 +172,8 @@ record MovePlan(
    * Returns a topic's lanes on the new broker: as many as it has there already, or else as were
    * asked for, or else as before.
    */
-  static int lanes(Request request, String topic, int before, Broker to) {
-    int lanes = to.lanes(topic).orElse(request.lanes.orElse(before));
+  static int chooseLaneCount(Request request, String topic, int before, Broker to) {
+    int lanes = to.laneCount(topic).orElse(request.lanes.orElse(before));
     if (lanes != request.lanes.orElse(lanes)) {
       throw new IllegalStateException(
           "Topic %s exists on %s with %s: leave out --lanes, or delete it there"
@@ -178,7 +182,7 @@ record MovePlan(
     return lanes;
   }
 
-  private static Set<String> groups(
+  private static Set<String> findGroups(
       Request request, Broker from, String topic, List<Finding> findings) {
     Set<String> groups = new TreeSet<>();
     try {
@@ -199,17 +203,17 @@ record MovePlan(
                   + " left.",
               "Let the command list the groups, or compare them with the broker's own tools"));
     }
-    request.groups.stream().filter(group -> knows(from, topic, group)).forEach(groups::add);
-    groups.removeIf(group -> request.skippedGroups.contains(group) || isOfTool(group));
+    request.groups.stream().filter(group -> hasGroup(from, topic, group)).forEach(groups::add);
+    groups.removeIf(group -> request.skippedGroups.contains(group) || isCommandLineGroup(group));
     return groups;
   }
 
-  private static boolean isOfTool(String group) {
-    return group.startsWith(Broker.NAME + ".") || TailCommand.isOwn(group);
+  private static boolean isCommandLineGroup(String group) {
+    return group.startsWith(Broker.MOVE_SOURCE + ".") || TailCommand.isTailGroup(group);
   }
 
   /** Brokers refuse a missing group as they refuse a missing right; a plan distinguishes them. */
-  private static boolean knows(Broker broker, String topic, String group) {
+  private static boolean hasGroup(Broker broker, String topic, String group) {
     try {
       return broker.admin().knowsGroup(topic, group);
     } catch (TransportException refused) {
@@ -231,8 +235,9 @@ record MovePlan(
   private void findGroupsOfLetters(Request request, Broker from) {
     for (String dead : request.letterTopics) {
       groups().stream()
-          .filter(group -> from.keepsLog() || knows(from, dead, TopicSpec.replayGroup(group)))
-          .forEach(Objects.requireNonNull(letters.get(dead))::add);
+          .filter(
+              group -> from.hasSharedLog() || hasGroup(from, dead, TopicSpec.replayGroup(group)))
+          .forEach(Objects.requireNonNull(groupsByLetterTopic.get(dead))::add);
     }
   }
 
@@ -250,11 +255,11 @@ record MovePlan(
    */
   static void requireWholeOutboxes(Request request, Broker from, Services services) {
     services
-        .otherTopics(request.outboxes)
+        .otherTopicsByOutbox(request.outboxes)
         .forEach(
             (outbox, others) -> {
               List<String> left =
-                  others.stream().filter(topic -> exists(from, outbox, topic)).toList();
+                  others.stream().filter(topic -> hasTopic(from, outbox, topic)).toList();
               if (!left.isEmpty()) {
                 throw new IllegalStateException(
                     "Outbox %s also sends to topic %s, and its relay has only one broker: name all its topics"
@@ -267,9 +272,9 @@ record MovePlan(
    * Whether a broker has a topic of an outbox. A failure names the outbox, since an outbox accepts
    * any topic name, and the operator may not know this one.
    */
-  private static boolean exists(Broker on, String outbox, String topic) {
+  private static boolean hasTopic(Broker on, String outbox, String topic) {
     try {
-      return on.lanes(topic).isPresent();
+      return on.laneCount(topic).isPresent();
     } catch (TransportException failure) {
       throw new TransportException(
           failure.verdict(),
@@ -286,10 +291,10 @@ record MovePlan(
   }
 
   /** Everything that the new broker needs. */
-  List<TopicSpec> specs() {
+  List<TopicSpec> requiredTopicSpecs() {
     List<TopicSpec> specs = new ArrayList<>(topics);
     for (TopicSpec topic : topics) {
-      letters.forEach(
+      groupsByLetterTopic.forEach(
           (dead, groups) -> {
             String[] own = topic.groups().stream().filter(groups::contains).toArray(String[]::new);
             if (own.length > 0 && !dead.equals(topic.topic())) {
@@ -301,9 +306,9 @@ record MovePlan(
   }
 
   /** A group gets its position now, or fromNewest() would skip what is sent before it starts. */
-  void create(Broker on) {
-    specs().forEach(on.admin()::ensure);
-    for (TopicSpec topic : on.keepsLog() ? topics : List.<TopicSpec>of()) {
+  void createTopicsAndGroups(Broker on) {
+    requiredTopicSpecs().forEach(on.admin()::ensure);
+    for (TopicSpec topic : on.hasSharedLog() ? topics : List.<TopicSpec>of()) {
       for (String group : topic.groups()) {
         on.startGroup(topic.topic(), group, Optional.of(Instant.EPOCH));
       }

@@ -27,77 +27,82 @@ import java.util.stream.Stream;
 final class Services {
   private final List<PlacementStore> stores;
   private final Set<String> topics;
-  private final BrokerIdentity from;
-  private final BrokerIdentity to;
+  private final BrokerIdentity oldBroker;
+  private final BrokerIdentity newBroker;
 
   Services(
-      List<PlacementStore> stores, Set<String> topics, BrokerIdentity from, BrokerIdentity to) {
+      List<PlacementStore> stores,
+      Set<String> topics,
+      BrokerIdentity oldBroker,
+      BrokerIdentity newBroker) {
     this.stores = stores;
     this.topics = topics;
-    this.from = from;
-    this.to = to;
+    this.oldBroker = oldBroker;
+    this.newBroker = newBroker;
   }
 
   /** Returns the placements of the moving topics, on either broker. */
-  List<Placement> all() {
-    return stored()
-        .filter(one -> topics.contains(one.topic()) && (isOnOld(one) || isOnNew(one)))
+  List<Placement> placementsOfTopics() {
+    return readAllPlacements()
+        .filter(one -> topics.contains(one.topic()) && (isOnOldBroker(one) || isOnNewBroker(one)))
         .toList();
   }
 
   /** Returns the placements of any topic that are on the old broker. */
-  List<Placement> onOld() {
-    return stored().filter(this::isOnOld).toList();
+  List<Placement> placementsOnOldBroker() {
+    return readAllPlacements().filter(this::isOnOldBroker).toList();
   }
 
   /** Returns the placements of the moving topics that are still on the old broker. */
-  List<Placement> toMove() {
-    return stored().filter(this::isToMove).toList();
+  List<Placement> placementsToMove() {
+    return readAllPlacements().filter(this::isToMove).toList();
   }
 
   /** The numbers of the stores, from 1, that have nothing to do with this move. */
-  List<Integer> unconcerned(Set<String> namedOutboxes) {
+  List<Integer> unaffectedStoreNumbers(Set<String> namedOutboxes) {
     return IntStream.rangeClosed(1, stores.size())
         .filter(
             number -> {
-              Services alone = new Services(stores.subList(number - 1, number), topics, from, to);
-              return alone.all().isEmpty() && alone.outboxes(namedOutboxes).isEmpty();
+              Services alone =
+                  new Services(stores.subList(number - 1, number), topics, oldBroker, newBroker);
+              return alone.placementsOfTopics().isEmpty()
+                  && alone.affectedOutboxes(namedOutboxes).isEmpty();
             })
         .boxed()
         .toList();
   }
 
-  int stores() {
+  int storeCount() {
     return stores.size();
   }
 
-  private Stream<Placement> stored() {
-    return stores.stream().flatMap(store -> store.all().stream());
+  private Stream<Placement> readAllPlacements() {
+    return stores.stream().flatMap(store -> store.readAll().stream());
   }
 
-  private boolean isOnOld(Placement one) {
-    return one.isOn(from) && !isOnNew(one);
+  private boolean isOnOldBroker(Placement one) {
+    return one.isOn(oldBroker) && !isOnNewBroker(one);
   }
 
-  private boolean isOnNew(Placement one) {
-    BrokerIdentity.Match match = to.match(one.broker());
-    return match.isSame() && match.compareTo(from.match(one.broker())) > 0;
+  private boolean isOnNewBroker(Placement one) {
+    BrokerIdentity.Match match = newBroker.match(one.broker());
+    return match.isSame() && match.compareTo(oldBroker.match(one.broker())) > 0;
   }
 
   /** Whether an earlier run has let some of the services work on the new broker. */
   boolean anyHasMoved() {
-    return all().stream().anyMatch(one -> isOnNew(one) && one.other() != null);
+    return placementsOfTopics().stream().anyMatch(one -> isOnNewBroker(one) && one.other() != null);
   }
 
   boolean allHaveMoved() {
-    return anyHasMoved() && all().stream().noneMatch(this::isOnOld);
+    return anyHasMoved() && placementsOfTopics().stream().noneMatch(this::isOnOldBroker);
   }
 
   /** Two moves of one topic would release each other's relays. */
   void requireNoOtherMove() {
-    for (Placement one : all()) {
+    for (Placement one : placementsOfTopics()) {
       BrokerIdentity target = one.other();
-      if (one.state() == State.MOVING && target != null && !to.match(target).isSame()) {
+      if (one.state() == State.MOVING && target != null && !newBroker.match(target).isSame()) {
         throw new IllegalStateException(
             "Topic %s is being moved from %s to %s: finish that move, or run it with --cancel"
                 .formatted(one.topic(), one.broker(), target));
@@ -111,20 +116,20 @@ final class Services {
    *
    * @param named further outboxes that the operator has named
    */
-  Set<String> outboxes(Set<String> named) {
+  Set<String> affectedOutboxes(Set<String> named) {
     Set<String> names = new TreeSet<>();
-    stores.forEach(store -> names.addAll(outboxes(store, named)));
+    stores.forEach(store -> names.addAll(affectedOutboxes(store, named)));
     return names;
   }
 
-  private Set<String> outboxes(PlacementStore store, Set<String> named) {
+  private Set<String> affectedOutboxes(PlacementStore store, Set<String> named) {
     Set<String> names = new TreeSet<>();
-    for (String name : store.relays().keySet()) {
+    for (String name : store.countRelaysByOutbox().keySet()) {
       List<Placement> own = store.read(Owner.outbox(name));
       if (own.isEmpty()
           || named.contains(name)
           || own.stream().anyMatch(this::isToMove)
-          || (own.stream().allMatch(this::isOnOld)
+          || (own.stream().allMatch(this::isOnOldBroker)
               && !Collections.disjoint(store.topics(name), topics))) {
         names.add(name);
       }
@@ -136,13 +141,13 @@ final class Services {
    * By outbox that is to move, the other topics that it has sent to the old broker, or has its
    * first messages for.
    */
-  Map<String, Set<String>> otherTopics(Set<String> named) {
+  Map<String, Set<String>> otherTopicsByOutbox(Set<String> named) {
     Map<String, Set<String>> found = new TreeMap<>();
     for (PlacementStore store : stores) {
-      for (String name : outboxes(store, named)) {
+      for (String name : affectedOutboxes(store, named)) {
         Set<String> others = new TreeSet<>(store.topics(name));
         for (Placement one : store.read(Owner.outbox(name))) {
-          if (isOnOld(one)) {
+          if (isOnOldBroker(one)) {
             others.add(one.topic());
           } else {
             others.remove(one.topic());
@@ -156,16 +161,16 @@ final class Services {
   }
 
   private boolean isToMove(Placement one) {
-    return topics.contains(one.topic()) && isOnOld(one);
+    return topics.contains(one.topic()) && isOnOldBroker(one);
   }
 
   /**
    * Gives the affected outboxes a placement for each moving topic, through which their relays can
    * be held.
    */
-  void include(Set<String> named, ToIntFunction<String> lanes) {
+  void addOutboxPlacements(Set<String> named, ToIntFunction<String> lanes) {
     for (PlacementStore store : stores) {
-      for (String name : outboxes(store, named)) {
+      for (String name : affectedOutboxes(store, named)) {
         Owner outbox = Owner.outbox(name);
         if (store.read(outbox).stream().noneMatch(one -> topics.contains(one.topic()))) {
           topics.forEach(
@@ -176,7 +181,7 @@ final class Services {
                           outbox,
                           topic,
                           State.SETTLED,
-                          from,
+                          oldBroker,
                           lanes.applyAsInt(topic),
                           null,
                           Set.of())));
@@ -191,11 +196,11 @@ final class Services {
    */
   void moveDeletedTopics(Set<String> named) {
     for (PlacementStore store : stores) {
-      for (String name : outboxes(store, named)) {
+      for (String name : affectedOutboxes(store, named)) {
         store.read(Owner.outbox(name)).stream()
-            .filter(one -> isOnOld(one) && !topics.contains(one.topic()))
+            .filter(one -> isOnOldBroker(one) && !topics.contains(one.topic()))
             .filter(one -> one.state() == State.SETTLED)
-            .forEach(one -> store.replace(one, one.movedTo(to, one.lanes())));
+            .forEach(one -> store.replace(one, one.movedTo(newBroker, one.lanes())));
       }
     }
   }
@@ -213,29 +218,30 @@ final class Services {
           Owner owner = Owner.group(group, topic);
           Placement first =
               new Placement(
-                  owner, topic, State.ANYWHERE, from, TopicSpec.DEFAULT_LANES, null, Set.of());
+                  owner, topic, State.ANYWHERE, oldBroker, TopicSpec.DEFAULT_LANES, null, Set.of());
           if (dryRun ? store.read(owner).isEmpty() : store.replace(null, first)) {
             changed.add(first);
           }
         }
       }
     }
-    UnaryOperator<Placement> free = one -> one.with(State.ANYWHERE, null);
-    changed.addAll(dryRun ? changedBy(free) : change(free));
+    UnaryOperator<Placement> free = one -> one.withState(State.ANYWHERE, null);
+    changed.addAll(dryRun ? placementsChangedBy(free) : changePlacements(free));
     return changed;
   }
 
   /** Asks the relays to pause. */
-  void hold() {
-    change(one -> one.state() == State.MOVING ? one : one.with(State.MOVING, to));
+  void holdRelays() {
+    changePlacements(
+        one -> one.state() == State.MOVING ? one : one.withState(State.MOVING, newBroker));
   }
 
   /** The held outboxes that still have a relay at work. */
-  List<String> stillSending() {
+  List<String> outboxesStillSending() {
     List<String> names = new ArrayList<>();
     for (PlacementStore store : stores) {
       store
-          .relays()
+          .countRelaysByOutbox()
           .forEach(
               (name, relays) -> {
                 if (relays > 0
@@ -251,33 +257,35 @@ final class Services {
    * Names a message that an outbox would send to the new broker, and that is larger than the given
    * number of bytes.
    */
-  Optional<String> largerThan(String topic, long bytes) {
+  Optional<String> findMessageLargerThan(String topic, long bytes) {
     return stores.stream()
         .flatMap(
             store ->
-                outboxes(store, Set.of()).stream()
+                affectedOutboxes(store, Set.of()).stream()
                     .flatMap(
                         name ->
-                            store.largerThan(name, topic, bytes).stream()
+                            store.findMessageLargerThan(name, topic, bytes).stream()
                                 .map(id -> "Message " + id + " in outbox " + name)))
         .findFirst();
   }
 
-  /** Returns the placements that {@link #change} would change. */
-  List<Placement> changedBy(UnaryOperator<Placement> next) {
-    return stored().filter(one -> isToMove(one) && !next.apply(one).equals(one)).toList();
+  /** Returns the placements that {@link #changePlacements} would change. */
+  List<Placement> placementsChangedBy(UnaryOperator<Placement> next) {
+    return readAllPlacements()
+        .filter(one -> isToMove(one) && !next.apply(one).equals(one))
+        .toList();
   }
 
   /**
    * Changes the placements of the moving topics on the old broker, and returns their earlier
    * values.
    */
-  List<Placement> change(UnaryOperator<Placement> next) {
+  List<Placement> changePlacements(UnaryOperator<Placement> next) {
     List<Placement> changed = new ArrayList<>();
     for (boolean raced = true; raced; ) {
       raced = false;
       for (PlacementStore store : stores) {
-        for (Placement one : store.all().stream().filter(this::isToMove).toList()) {
+        for (Placement one : store.readAll().stream().filter(this::isToMove).toList()) {
           Placement after = next.apply(one);
           if (after.equals(one)) {
             continue;

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * hold.
  */
 final class StoreProof {
-  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   /**
    * How long consumers have to answer a roll call: twice the interval at which they read their
@@ -32,53 +32,54 @@ final class StoreProof {
    */
   private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
 
-  private final Broker from;
+  private final Broker oldBroker;
   private final Services services;
-  private final List<Placement> records;
-  private final Map<Owner, Fact<Boolean>> members;
+  private final List<Placement> groupPlacements;
+  private final Map<Owner, Fact<Boolean>> hadMembersByGroup;
 
-  StoreProof(Broker from, MovePlan plan, Services services) {
-    this.from = from;
+  StoreProof(Broker oldBroker, MovePlan plan, Services services) {
+    this.oldBroker = oldBroker;
     this.services = services;
-    this.records =
-        services.toMove().stream()
+    this.groupPlacements =
+        services.placementsToMove().stream()
             .filter(one -> !one.owner().isOutbox() && plan.groups().contains(one.owner().name()))
             .toList();
-    this.members =
-        records.stream()
+    this.hadMembersByGroup =
+        groupPlacements.stream()
             .map(Placement::owner)
             .distinct()
             .collect(Collectors.toMap(group -> group, this::hasMembers));
   }
 
   private Fact<Boolean> hasMembers(Owner group) {
-    return from.admin().hasMembers(group.topic().orElseThrow(), group.name());
+    return oldBroker.admin().hasMembers(group.topic().orElseThrow(), group.name());
   }
 
-  private Set<Owner> groups(Predicate<Placement> which) {
-    return records.stream()
+  private Set<Owner> groupsMatching(Predicate<Placement> which) {
+    return groupPlacements.stream()
         .filter(which)
         .map(Placement::owner)
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
-  private Fact<Boolean> members(Placement record) {
-    return members.getOrDefault(record.owner(), Fact.of(false));
+  private Fact<Boolean> hadMembersAtStart(Placement record) {
+    return hadMembersByGroup.getOrDefault(record.owner(), Fact.of(false));
   }
 
   /**
    * The groups whose members cannot answer a roll call. They show their store by leaving the group
    * once they are held and idle.
    */
-  Set<Owner> mustLeave() {
-    return groups(
-        one -> one.rollCall() == RollCall.UNSUPPORTED && members(one).value().orElse(false));
+  Set<Owner> groupsThatMustLeave() {
+    return groupsMatching(
+        one ->
+            one.rollCall() == RollCall.UNSUPPORTED && hadMembersAtStart(one).value().orElse(false));
   }
 
   /** Reports each group's store as unconfirmed, since a dry run starts no roll call. */
-  List<Finding> unasked() {
-    return groups(one -> true).stream()
-        .map(group -> unconfirmed(group, "only the real run asks the consumers", ""))
+  List<Finding> dryRunFindings() {
+    return groupsMatching(one -> true).stream()
+        .map(group -> unconfirmedFinding(group, "only the real run asks the consumers", ""))
         .toList();
   }
 
@@ -89,29 +90,34 @@ final class StoreProof {
    * @return what could not be confirmed, but does not forbid the move
    * @throws IllegalStateException if a store may be a copy; it is then left as it was
    */
-  List<Finding> confirm(Set<String> withLetters, Duration timeout, Consumer<String> progress)
+  List<Finding> confirmStoresInUse(
+      Set<String> withLetters, Duration timeout, Consumer<String> progress)
       throws InterruptedException {
     Set<Owner> asked =
-        groups(one -> one.rollCall() != RollCall.UNSUPPORTED && members(one).value().orElse(true));
-    Set<Owner> unproven = groups(one -> true);
-    unproven.removeAll(mustLeave());
+        groupsMatching(
+            one ->
+                one.rollCall() != RollCall.UNSUPPORTED
+                    && hadMembersAtStart(one).value().orElse(true));
+    Set<Owner> unproven = groupsMatching(one -> true);
+    unproven.removeAll(groupsThatMustLeave());
     if (!asked.isEmpty()) {
       progress.accept("Asking the consumers on the old broker whether they use these stores");
-      unproven.removeAll(rollCall(asked, ANSWER_TIME.plus(timeout)));
+      unproven.removeAll(runRollCall(asked, ANSWER_TIME.plus(timeout)));
     }
     List<Finding> findings = new ArrayList<>();
     for (Owner group : unproven) {
       Fact<Boolean> running = hasMembers(group);
       if (running.value().orElse(withLetters.contains(group.name()))) {
-        throw new IllegalStateException(refusal(group, running));
+        throw new IllegalStateException(describeRefusal(group, running));
       }
       findings.add(
-          unconfirmed(group, "no consumer has answered", "Keep a consumer running during a move"));
+          unconfirmedFinding(
+              group, "no consumer has answered", "Keep a consumer running during a move"));
     }
     return findings;
   }
 
-  private String refusal(Owner group, Fact<Boolean> running) {
+  private String describeRefusal(Owner group, Fact<Boolean> running) {
     String seen =
         running.value().isPresent()
             ? "has members on %s, but none has answered through the --store"
@@ -119,10 +125,10 @@ final class StoreProof {
     return ("The %s %s. If that store is a copy, as in staging, add --old-is-gone, which changes"
             + " only the store. Otherwise run a consumer of this version with the old address, and"
             + " repeat the command")
-        .formatted(group, seen.formatted(from));
+        .formatted(group, seen.formatted(oldBroker));
   }
 
-  private static Finding unconfirmed(Owner group, String why, String remedy) {
+  private static Finding unconfirmedFinding(Owner group, String why, String remedy) {
     return new Finding(
         Finding.Check.notice("store", group.toString()),
         Finding.Status.UNVERIFIABLE,
@@ -135,28 +141,28 @@ final class StoreProof {
    * Asks the consumers of these groups to answer through the store, and returns the groups that
    * have answered.
    */
-  private Set<Owner> rollCall(Set<Owner> groups, Duration longest) throws InterruptedException {
+  private Set<Owner> runRollCall(Set<Owner> groups, Duration maxWait) throws InterruptedException {
     long begun = System.nanoTime();
     try {
-      set(groups, RollCall.ASKED);
+      setRollCallState(groups, RollCall.ASKED);
       while (true) {
         Set<Owner> answered =
-            services.toMove().stream()
+            services.placementsToMove().stream()
                 .filter(one -> one.rollCall() == RollCall.ANSWERED)
                 .map(Placement::owner)
                 .filter(groups::contains)
                 .collect(Collectors.toSet());
-        if (answered.equals(groups) || System.nanoTime() - begun > longest.toNanos()) {
+        if (answered.equals(groups) || System.nanoTime() - begun > maxWait.toNanos()) {
           return answered;
         }
-        Threads.pause(Machine.REAL, PAUSE);
+        Threads.pause(Machine.REAL, POLL_INTERVAL);
       }
     } finally {
-      set(groups, RollCall.READY);
+      setRollCallState(groups, RollCall.READY);
     }
   }
 
-  private void set(Set<Owner> groups, RollCall next) {
-    services.change(one -> groups.contains(one.owner()) ? one.with(next) : one);
+  private void setRollCallState(Set<Owner> groups, RollCall next) {
+    services.changePlacements(one -> groups.contains(one.owner()) ? one.withRollCall(next) : one);
   }
 }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
 
 /** A command that changes the refused message of a parked key, and releases the key. */
 public abstract class OutboxChangeCommand extends OutboxCommand {
-  private static final String ANSWERS =
+  private static final String RESULT_HELP =
       "Exit status 1 unless the key is parked for this message. JSON: outbox, messageId, dryRun.";
 
   @Parameters(index = "2", paramLabel = "TOKEN", description = "The parked key, as list shows it.")
@@ -51,25 +51,25 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
   }
 
   /** Fails unless the key is parked for the message. */
-  Parked refused() {
-    return repair().refused(token(token), id);
+  Parked requireParkedKey() {
+    return openRepair().refused(parseToken(token), id);
   }
 
-  OutboxStore numbered(Parked key) {
-    return WrongUsage.checked(() -> repair().numberedStore(key, source));
+  OutboxStore openNumberedOutbox(Parked key) {
+    return WrongUsage.wrapIllegalArgument(() -> openRepair().numberedStore(key, source));
   }
 
   /** Makes the change unless this is a dry run, and returns the exit status. */
-  int apply(Parked key, String effect, BooleanSupplier action) {
+  int applyAndPrint(Parked key, String effect, BooleanSupplier action) {
     if (!change.isDryRun() && !action.getAsBoolean()) {
       throw OutboxRepair.gone(id);
     }
-    output.result(
-        Output.fields("outbox", name, "messageId", id, "dryRun", change.isDryRun()),
+    output.printResult(
+        Output.fields("outbox", outboxName, "messageId", id, "dryRun", change.isDryRun()),
         () ->
             output.print(
                 "Message %s to %s %s %s, and its key released"
-                    .formatted(id, key.topic(), change.is(), effect)));
+                    .formatted(id, key.topic(), change.isOrWouldBe(), effect)));
     return Exit.FINE;
   }
 
@@ -81,7 +81,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
         "",
         "No group receives it, although its change is committed. The next message takes its key"
             + " number.",
-        ANSWERS,
+        RESULT_HELP,
         "",
         "  bowline outbox drop jdbc:postgresql://db/beans trades 9f0c… 019a… --dry-run"
       })
@@ -92,9 +92,10 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
 
     @Override
     public Integer call() {
-      Parked key = refused();
-      OutboxStore outbox = numbered(key);
-      return apply(key, "dropped", () -> outbox.drop(key.token(), id, change.who()));
+      Parked key = requireParkedKey();
+      OutboxStore outbox = openNumberedOutbox(key);
+      return applyAndPrint(
+          key, "dropped", () -> outbox.drop(key.token(), id, change.operatorName()));
     }
   }
 
@@ -105,7 +106,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
       footer = {
         "",
         "Its id, key and place among the messages of the key stay.",
-        ANSWERS,
+        RESULT_HELP,
         "",
         "  bowline outbox correct jdbc:postgresql://db/beans trades 9f0c… 019a… --file body.json"
       })
@@ -126,7 +127,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
         names = "--without-header",
         paramLabel = "NAME",
         description = "Removes a header; may be repeated.")
-    private List<String> removed = new ArrayList<>();
+    private List<String> headersToRemove = new ArrayList<>();
 
     private final BodyInput input;
 
@@ -137,27 +138,29 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
 
     @Override
     public Integer call() {
-      if (file == null && headers.isEmpty() && removed.isEmpty()) {
+      if (file == null && headers.isEmpty() && headersToRemove.isEmpty()) {
         throw new WrongUsage("Say what to change: --file, --header or --without-header");
       }
-      Parked key = refused();
-      OutboxStore outbox = numbered(key);
-      Message corrected = corrected(repair().messages(key).withId(id));
+      Parked key = requireParkedKey();
+      OutboxStore outbox = openNumberedOutbox(key);
+      Message corrected = applyCorrections(openRepair().messages(key).withId(id));
       String effect =
           "corrected to %s and the headers %s"
               .formatted(Plural.of(corrected.body().length, "byte"), corrected.headers().keySet());
-      return apply(key, effect, () -> outbox.correct(key.token(), corrected, change.who()));
+      return applyAndPrint(
+          key, effect, () -> outbox.correct(key.token(), corrected, change.operatorName()));
     }
 
-    private Message corrected(Message old) {
-      if (!old.headers().keySet().containsAll(removed)) {
+    private Message applyCorrections(Message old) {
+      if (!old.headers().keySet().containsAll(headersToRemove)) {
         throw new WrongUsage("--without-header must be among " + old.headers().keySet());
       }
       Message next =
-          WrongUsage.checked(() -> old.withoutHeaders(removed::contains).headers(headers));
+          WrongUsage.wrapIllegalArgument(
+              () -> old.withoutHeaders(headersToRemove::contains).headers(headers));
       return file == null
           ? next
-          : next.body(input.replacement(file.toString().equals("-") ? null : file));
+          : next.body(input.readReplacement(file.toString().equals("-") ? null : file));
     }
   }
 }

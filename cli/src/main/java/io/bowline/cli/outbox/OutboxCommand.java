@@ -12,26 +12,26 @@ import picocli.CommandLine.Parameters;
 /** A command of {@code bowline outbox}. */
 abstract class OutboxCommand extends Subcommand.OnStore {
   /** The most parked keys that one command reads. */
-  static final int MOST = 10_000;
+  static final int MAX_PARKED_KEYS = 10_000;
 
   @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
-  String name = "";
+  String outboxName = "";
 
   OutboxCommand(Terminal terminal) {
     super(terminal);
   }
 
-  OutboxRepair repair() {
-    return WrongUsage.checked(() -> new OutboxRepair(store.outboxes(), name));
+  OutboxRepair openRepair() {
+    return WrongUsage.wrapIllegalArgument(() -> new OutboxRepair(store.outboxes(), outboxName));
   }
 
   /** Opens the outbox, which may not exist. */
-  OutboxStore outbox() {
-    return WrongUsage.checked(() -> store.outboxes().open(name, null));
+  OutboxStore openOutbox() {
+    return WrongUsage.wrapIllegalArgument(() -> store.outboxes().open(outboxName, null));
   }
 
   /** Refuses what cannot be a token, before the database is used. */
-  static String token(String text) {
+  static String parseToken(String text) {
     if (!text.matches("(\\p{XDigit}{2})+")) {
       throw new WrongUsage("'" + text + "' is not a token: copy it from list");
     }

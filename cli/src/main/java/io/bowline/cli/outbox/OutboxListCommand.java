@@ -49,26 +49,26 @@ public final class OutboxListCommand extends OutboxCommand {
   @Override
   public Integer call() {
     WrongUsage.requireWithin("--limit", limit, 0, Integer.MAX_VALUE);
-    OutboxStore outbox = outbox();
+    OutboxStore outbox = openOutbox();
     Pending pending = outbox.pending();
     List<Parked> parked = outbox.parked(limit);
-    boolean known = store.outboxes().has(name);
+    boolean known = store.outboxes().has(outboxName);
     if (output.isJson()) {
-      output.document(json(known, pending, parked));
+      output.printJsonDocument(toJson(known, pending, parked));
     } else if (known) {
-      print(pending, parked);
+      printOutbox(pending, parked);
     } else {
-      output.print(OutboxRepair.unknown(name));
+      output.print(OutboxRepair.unknown(outboxName));
     }
     return Exit.of(known && pending.parked() == 0);
   }
 
-  private void print(Pending pending, List<Parked> parked) {
+  private void printOutbox(Pending pending, List<Parked> parked) {
     if (!parked.isEmpty()) {
       Table table = new Table("TOKEN", "TOPIC", "KEY", "MESSAGE", "SINCE", "REASON");
       parked.forEach(
           one ->
-              table.row(
+              table.addRow(
                   one.token(),
                   one.topic(),
                   Optional.of(one.key()).filter(key -> !key.isEmpty()),
@@ -79,7 +79,7 @@ public final class OutboxListCommand extends OutboxCommand {
     }
     String line =
         "%s in outbox %s"
-            .formatted(Plural.of(pending.rows(), "message waits", "messages wait"), name);
+            .formatted(Plural.of(pending.rows(), "message waits", "messages wait"), outboxName);
     if (!pending.oldest().isZero()) {
       line += pending.parked() == 0 ? ", the oldest for " : ", the oldest that is not parked for ";
       line += Spans.shown(pending.oldest());
@@ -88,7 +88,7 @@ public final class OutboxListCommand extends OutboxCommand {
         "; %s parked"
             .formatted(Plural.of(pending.parked(), "key or message is", "keys or messages are"));
     if (!parked.isEmpty()) {
-      line += ", the first for " + Spans.shown(parkedFor(parked));
+      line += ", the first for " + Spans.shown(longestParkedTime(parked));
     }
     if (parked.size() < pending.parked()) {
       line += "; --limit lists more";
@@ -101,7 +101,7 @@ public final class OutboxListCommand extends OutboxCommand {
    * Returns how long the oldest key has been parked. Times in the future are ignored, since the
    * clock of the database may be ahead of this machine's.
    */
-  private static Duration parkedFor(List<Parked> parked) {
+  private static Duration longestParkedTime(List<Parked> parked) {
     Instant now = Instant.now();
     return parked.stream()
         .map(Parked::since)
@@ -111,10 +111,11 @@ public final class OutboxListCommand extends OutboxCommand {
         .orElse(Duration.ZERO);
   }
 
-  private Map<String, @Nullable Object> json(boolean known, Pending pending, List<Parked> parked) {
+  private Map<String, @Nullable Object> toJson(
+      boolean known, Pending pending, List<Parked> parked) {
     return Output.fields(
         "outbox",
-        name,
+        outboxName,
         "known",
         known,
         "messages",
@@ -124,12 +125,12 @@ public final class OutboxListCommand extends OutboxCommand {
         "parked",
         pending.parked(),
         "parkedSeconds",
-        Spans.seconds(parkedFor(parked)),
+        Spans.seconds(longestParkedTime(parked)),
         "keys",
-        parked.stream().map(OutboxListCommand::json).toList());
+        parked.stream().map(OutboxListCommand::toJson).toList());
   }
 
-  private static Map<String, @Nullable Object> json(Parked one) {
+  private static Map<String, @Nullable Object> toJson(Parked one) {
     return Output.fields(
         "token",
         one.token(),

@@ -51,26 +51,29 @@ public final class OutboxParkCommand extends OutboxCommand {
     if (topic.isBlank() || reason.isBlank()) {
       throw new WrongUsage("The topic and the reason must not be empty");
     }
-    OutboxStore outbox = repair().store();
+    OutboxStore outbox = openRepair().store();
     Outboxes outboxes = store.outboxes();
-    String token = outboxes.token(name, topic, key);
+    String token = outboxes.token(outboxName, topic, key);
     boolean parked =
         change.isDryRun()
             ? outbox.findParked(token).isEmpty()
-            : outboxes.park(name, topic, key, reason);
+            : outboxes.park(outboxName, topic, key, reason);
     if (parked) {
       change
           .operator()
-          .log("parked key %s of topic %s in outbox %s: %s".formatted(key, topic, name, reason));
+          .log(
+              "parked key %s of topic %s in outbox %s: %s"
+                  .formatted(key, topic, outboxName, reason));
       if (!change.isDryRun() && outbox.parkedRows(token, 1, 1).isEmpty()) {
-        output.remark("No message of this key waits now: check topic and key if you expected one");
+        output.printRemark(
+            "No message of this key waits now: check topic and key if you expected one");
       }
     }
-    String how = parked ? change.is() + " parked" : "was parked before";
-    output.result(
+    String how = parked ? change.isOrWouldBe() + " parked" : "was parked before";
+    output.printResult(
         Output.fields(
             "outbox",
-            name,
+            outboxName,
             "topic",
             topic,
             "key",

@@ -68,44 +68,54 @@ public final class OutboxRetryCommand extends OutboxCommand {
     List<String> named =
         choice.tokens == null
             ? List.of()
-            : choice.tokens.stream().map(OutboxCommand::token).toList();
-    OutboxStore outbox = repair().store();
-    List<Parked> all = choice.all ? outbox.parked(MOST + 1) : List.of();
+            : choice.tokens.stream().map(OutboxCommand::parseToken).toList();
+    OutboxStore outbox = openRepair().store();
+    List<Parked> all = choice.all ? outbox.parked(MAX_PARKED_KEYS + 1) : List.of();
     Map<String, Boolean> done = new LinkedHashMap<>();
     for (String token : named) {
-      done.computeIfAbsent(token, same -> outbox.findParked(token).filter(this::retry).isPresent());
+      done.computeIfAbsent(
+          token, same -> outbox.findParked(token).filter(this::retryKey).isPresent());
     }
-    boolean complete = all.size() <= MOST;
+    boolean complete = all.size() <= MAX_PARKED_KEYS;
     boolean fine = complete && !done.containsValue(false);
-    for (Parked one : complete ? all : all.subList(0, MOST)) {
+    for (Parked one : complete ? all : all.subList(0, MAX_PARKED_KEYS)) {
       if (one.held()) {
-        output.remark(
+        output.printRemark(
             "Key %s stays parked, since it was parked by hand (%s). Release it with --token %s"
                 .formatted(one.key(), one.reason(), one.token()));
         done.put(one.token(), false);
       } else {
-        done.put(one.token(), retry(one));
+        done.put(one.token(), retryKey(one));
       }
     }
     if (!complete) {
-      output.remark(
-          "More than %d keys were parked: repeat the command for the others".formatted(MOST));
+      output.printRemark(
+          "More than %d keys were parked: repeat the command for the others"
+              .formatted(MAX_PARKED_KEYS));
     }
-    output.result(
+    output.printResult(
         Output.fields(
-            "outbox", name, "dryRun", change.isDryRun(), "complete", complete, "tokens", done),
-        () -> print(done));
+            "outbox",
+            outboxName,
+            "dryRun",
+            change.isDryRun(),
+            "complete",
+            complete,
+            "tokens",
+            done),
+        () -> printResults(done));
     return Exit.of(fine);
   }
 
-  private void print(Map<String, Boolean> done) {
+  private void printResults(Map<String, Boolean> done) {
     String not = choice.all ? " is not retried" : ": nothing is parked under it";
     done.forEach(
-        (token, was) -> output.print(token + (was ? " " + change.is() + " sent again" : not)));
+        (token, was) ->
+            output.print(token + (was ? " " + change.isOrWouldBe() + " sent again" : not)));
     output.print(done.values().stream().filter(was -> was).count() + " of " + done.size());
   }
 
-  private boolean retry(Parked key) {
-    return WrongUsage.checked(() -> repair().retry(key, source, change.operator()));
+  private boolean retryKey(Parked key) {
+    return WrongUsage.wrapIllegalArgument(() -> openRepair().retry(key, source, change.operator()));
   }
 }

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class OutboxShowCommand extends OutboxCommand {
   /** No further message is read beyond 8 MiB of bodies. */
-  private static final long MAX_BYTES = 8 << 20;
+  private static final long MAX_TOTAL_BODY_BYTES = 8 << 20;
 
   @Parameters(index = "2", paramLabel = "TOKEN", description = "As list shows it.")
   private String token = "";
@@ -41,9 +41,9 @@ public final class OutboxShowCommand extends OutboxCommand {
   @Option(
       names = "--bytes",
       paramLabel = "N",
-      defaultValue = MessageView.BYTES,
+      defaultValue = MessageView.DEFAULT_BODY_BYTES,
       description = "Prints up to N bytes of a body, ${DEFAULT-VALUE} by default.")
-  private int bytes;
+  private int maxBodyBytes;
 
   public OutboxShowCommand(Terminal terminal) {
     super(terminal);
@@ -51,28 +51,29 @@ public final class OutboxShowCommand extends OutboxCommand {
 
   @Override
   public Integer call() {
-    WrongUsage.requireWithin("--limit", limit, 1, MOST);
-    Parked key = repair().parked(token(token));
-    List<OutboxRow> rows = outbox().parkedRows(key.token(), limit + 1, MAX_BYTES);
+    WrongUsage.requireWithin("--limit", limit, 1, MAX_PARKED_KEYS);
+    Parked key = openRepair().parked(parseToken(token));
+    List<OutboxRow> rows = openOutbox().parkedRows(key.token(), limit + 1, MAX_TOTAL_BODY_BYTES);
     long size = rows.stream().mapToLong(row -> row.message().body().length).sum();
-    boolean complete = rows.size() <= limit && size < MAX_BYTES;
+    boolean complete = rows.size() <= limit && size < MAX_TOTAL_BODY_BYTES;
     List<MessageView> shown =
-        rows.stream().limit(limit).map(row -> new MessageView(row, bytes)).toList();
-    output.result(
+        rows.stream().limit(limit).map(row -> new MessageView(row, maxBodyBytes)).toList();
+    output.printResult(
         Output.fields(
             "outbox",
-            name,
+            outboxName,
             "token",
             key.token(),
             "reason",
-            output.failure(key.reason()),
+            output.hideSecrets(key.reason()),
             "complete",
             complete,
             "messages",
             shown),
         () -> {
-          output.print("Parked since %s: %s".formatted(key.since(), output.failure(key.reason())));
-          shown.forEach(message -> output.verbatim("\n" + message.page()));
+          output.print(
+              "Parked since %s: %s".formatted(key.since(), output.hideSecrets(key.reason())));
+          shown.forEach(message -> output.printVerbatim("\n" + message.formatPage()));
           output.print("");
           output.print(shown.size() + (complete ? " messages" : " messages; more may follow"));
         });

@@ -22,7 +22,7 @@ import picocli.CommandLine.Parameters;
 
 /** A command that changes one scheduled message. */
 public abstract class ScheduledChangeCommand extends OutboxCommand {
-  private static final String NOT_SCHEDULED =
+  private static final String EXIT_STATUS_HELP =
       "Exit status 1 if the message is already released, cancelled or unknown.";
 
   @Parameters(index = "2", paramLabel = "ID", description = "The id of the message.")
@@ -35,21 +35,24 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
   }
 
   /** Gives the message this due time, or cancels it for null, and returns the exit status. */
-  final int change(@Nullable Instant due) throws Exception {
-    JdbcOutbox outbox = store.scheduling(name);
-    boolean changed = outbox.inTransaction(connection -> change(outbox, connection, due));
-    if (!changed && outbox.countScheduled(1) == 0 && !store.outboxes().has(name)) {
-      output.remark(OutboxRepair.unknown(name));
+  final int rescheduleOrCancel(@Nullable Instant due) throws Exception {
+    JdbcOutbox outbox = store.openSchedulingOutbox(outboxName);
+    boolean changed =
+        outbox.inTransaction(connection -> changeInTransaction(outbox, connection, due));
+    if (!changed && outbox.countScheduled(1) == 0 && !store.outboxes().has(outboxName)) {
+      output.printRemark(OutboxRepair.unknown(outboxName));
     }
     String effect = due == null ? "cancelled" : "due at " + due;
     if (changed) {
-      options.operator().log("scheduled message %s of outbox %s is %s".formatted(id, name, effect));
+      options
+          .operator()
+          .log("scheduled message %s of outbox %s is %s".formatted(id, outboxName, effect));
     }
-    String how = options.is() + " " + effect;
-    output.result(
+    String how = options.isOrWouldBe() + " " + effect;
+    output.printResult(
         Output.fields(
             "outbox",
-            name,
+            outboxName,
             "messageId",
             id,
             "dryRun",
@@ -63,13 +66,13 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
                 "Message %s of outbox %s %s"
                     .formatted(
                         id,
-                        name,
+                        outboxName,
                         changed ? how : "is not scheduled: it is released, cancelled or unknown")));
     return Exit.of(changed);
   }
 
-  private boolean change(JdbcOutbox outbox, Connection connection, @Nullable Instant due)
-      throws SQLException {
+  private boolean changeInTransaction(
+      JdbcOutbox outbox, Connection connection, @Nullable Instant due) throws SQLException {
     try {
       if (options.isDryRun()) {
         return outbox.dueAt(connection, id).isPresent();
@@ -86,7 +89,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
       description = "Deletes a scheduled message, so that it is never sent.",
       footer = {
         "",
-        NOT_SCHEDULED,
+        EXIT_STATUS_HELP,
         "JSON: outbox, messageId, changed, due or null; dryRun.",
         "",
         "  bowline outbox cancel jdbc:postgresql://db/beans --store-user me trades reminder-7"
@@ -98,7 +101,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
 
     @Override
     public Integer call() throws Exception {
-      return change(null);
+      return rescheduleOrCancel(null);
     }
   }
 
@@ -108,7 +111,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
       description = "Changes the due time of a scheduled message.",
       footer = {
         "",
-        NOT_SCHEDULED,
+        EXIT_STATUS_HELP,
         "JSON: outbox, messageId, changed, due or null; dryRun.",
         "",
         "  bowline outbox reschedule jdbc:postgresql://db/beans trades reminder-7"
@@ -121,7 +124,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
         paramLabel = "WHEN",
         description =
             "A time with its offset, a duration from now by this machine's clock, or: now")
-    private String when = "";
+    private String dueTimeText = "";
 
     public Reschedule(Terminal terminal) {
       super(terminal);
@@ -129,22 +132,22 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
 
     @Override
     public Integer call() throws Exception {
-      return change(due());
+      return rescheduleOrCancel(parseDueTime());
     }
 
     /** A duration needs its unit, since a bare number may be meant as a time. */
-    private Instant due() {
+    private Instant parseDueTime() {
       Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
       try {
-        return when.equals("now")
+        return dueTimeText.equals("now")
             ? now
-            : Durations.parse(when)
+            : Durations.parse(dueTimeText)
                 .map(now::plus)
-                .orElseGet(() -> OffsetDateTime.parse(when).toInstant());
+                .orElseGet(() -> OffsetDateTime.parse(dueTimeText).toInstant());
       } catch (DateTimeParseException wrong) {
         throw new WrongUsage(
             "'%s' is not a time: write it like 2030-01-31T09:00Z, 2030-01-31T10:00+01:00, 2h or now"
-                .formatted(Output.harmless(when)));
+                .formatted(Output.escapeControls(dueTimeText)));
       }
     }
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
-import static io.bowline.cli.terminal.WrongUsage.checked;
+import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
 
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.terminal.Exit;
@@ -34,8 +34,8 @@ import picocli.CommandLine.Option;
       "  bowline outbox scheduled jdbc:postgresql://db/beans --store-user me trades"
     })
 public final class ScheduledListCommand extends OutboxCommand {
-  private static final int MOST_COUNTED = 1_000_000;
-  private static final Duration TOO_LATE = Duration.ofMinutes(1);
+  private static final int MAX_COUNTED = 1_000_000;
+  private static final Duration MAX_OVERDUE = Duration.ofMinutes(1);
 
   @Option(
       names = "--limit",
@@ -50,16 +50,16 @@ public final class ScheduledListCommand extends OutboxCommand {
 
   @Override
   public Integer call() {
-    JdbcOutbox outbox = store.scheduling(name);
-    List<Scheduled> first = checked(() -> outbox.scheduled(limit));
-    long count = outbox.countScheduled(MOST_COUNTED);
+    JdbcOutbox outbox = store.openSchedulingOutbox(outboxName);
+    List<Scheduled> first = wrapIllegalArgument(() -> outbox.scheduled(limit));
+    long count = outbox.countScheduled(MAX_COUNTED);
     Duration overdue = outbox.overdue();
-    boolean known = count > 0 || store.outboxes().has(name);
-    boolean fine = known && overdue.compareTo(TOO_LATE) <= 0;
-    output.result(
+    boolean known = count > 0 || store.outboxes().has(outboxName);
+    boolean fine = known && overdue.compareTo(MAX_OVERDUE) <= 0;
+    output.printResult(
         Output.fields(
             "outbox",
-            name,
+            outboxName,
             "known",
             known,
             "scheduled",
@@ -67,26 +67,30 @@ public final class ScheduledListCommand extends OutboxCommand {
             "overdueSeconds",
             Spans.seconds(overdue),
             "messages",
-            first.stream().map(ScheduledListCommand::json).toList()),
-        () -> print(first, known ? summary(count, overdue) : OutboxRepair.unknown(name), fine));
+            first.stream().map(ScheduledListCommand::toJson).toList()),
+        () ->
+            printScheduled(
+                first,
+                known ? formatSummary(count, overdue) : OutboxRepair.unknown(outboxName),
+                fine));
     return Exit.of(fine);
   }
 
-  private String summary(long count, Duration overdue) {
+  private String formatSummary(long count, Duration overdue) {
     return "%s%s scheduled in outbox %s%s"
         .formatted(
-            count == MOST_COUNTED ? "At least " : "",
+            count == MAX_COUNTED ? "At least " : "",
             Plural.of(count, "message is", "messages are"),
-            name,
+            outboxName,
             overdue.isZero() ? "" : "; the first is overdue by " + Spans.shown(overdue));
   }
 
-  private void print(List<Scheduled> first, String summary, boolean fine) {
+  private void printScheduled(List<Scheduled> first, String summary, boolean fine) {
     if (!first.isEmpty()) {
       Table table = new Table("DUE", "MESSAGE", "TOPIC", "KEY");
       first.forEach(
           one ->
-              table.row(
+              table.addRow(
                   one.due(),
                   one.messageId(),
                   one.topic(),
@@ -96,7 +100,7 @@ public final class ScheduledListCommand extends OutboxCommand {
     output.print(fine ? Output.Colour.GREEN : Output.Colour.RED, summary);
   }
 
-  private static Map<String, @Nullable Object> json(Scheduled one) {
+  private static Map<String, @Nullable Object> toJson(Scheduled one) {
     return Output.fields(
         "messageId",
         one.messageId(),

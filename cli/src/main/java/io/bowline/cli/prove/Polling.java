@@ -7,20 +7,20 @@ import java.util.function.BooleanSupplier;
 
 /** Waits for a condition that no event announces. */
 final class Polling {
-  static final Duration TICK = Duration.ofMillis(200);
+  static final Duration INTERVAL = Duration.ofMillis(200);
 
   interface Condition<E extends Exception> {
-    boolean holds() throws E;
+    boolean isMet() throws E;
   }
 
   private Polling() {}
 
   /** Tests the condition after each tick; returns false if the time is up before it holds. */
-  static <E extends Exception> boolean until(Condition<E> condition, BooleanSupplier timeIsUp)
-      throws E {
+  static <E extends Exception> boolean awaitCondition(
+      Condition<E> condition, BooleanSupplier timeIsUp) throws E {
     do {
-      LockSupport.parkNanos(TICK.toNanos());
-      if (condition.holds()) {
+      LockSupport.parkNanos(INTERVAL.toNanos());
+      if (condition.isMet()) {
         return true;
       }
     } while (!timeIsUp.getAsBoolean());

@@ -26,33 +26,34 @@ import org.slf4j.LoggerFactory;
 final class Processes {
   private static final Logger log = LoggerFactory.getLogger(Processes.class);
 
-  private static final Duration BETWEEN_STARTS = Duration.ofSeconds(5);
+  private static final Duration MIN_RESTART_INTERVAL = Duration.ofSeconds(5);
 
-  private final Class<?> main;
+  private final Class<?> mainClass;
   private final List<String> arguments;
-  private final String run;
+  private final String runId;
   private final RunFolder folder;
   private final Checker checker;
   private final List<Child> children = new ArrayList<>();
   private boolean sending = true;
 
-  private record Child(Role role, Process process, long startedAt) {}
+  private record Child(Role role, Process process, long startedAtNanos) {}
 
-  Processes(Class<?> main, List<String> arguments, String run, RunFolder folder, Checker checker) {
-    this.main = main;
+  Processes(
+      Class<?> mainClass, List<String> arguments, String runId, RunFolder folder, Checker checker) {
+    this.mainClass = mainClass;
     this.arguments = arguments;
-    this.run = run;
+    this.runId = runId;
     this.folder = folder;
     this.checker = checker;
   }
 
   void start(boolean senders, int count) throws IOException {
     for (int index = 0; index < count; index++) {
-      children.add(started(new Role(run, senders, index, 0)));
+      children.add(startChild(new Role(runId, senders, index, 0)));
     }
   }
 
-  private Child started(Role role) throws IOException {
+  private Child startChild(Role role) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     // Passes on this JVM's options, such as a trust store. Options from the environment may be
@@ -66,17 +67,18 @@ final class Processes {
         .forEach(builder.command()::add);
     builder
         .command()
-        .addAll(List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError", main.getName(), role.name()));
-    builder.command().addAll(0, withoutCtrlC());
+        .addAll(
+            List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError", mainClass.getName(), role.name()));
+    builder.command().addAll(0, ignoreCtrlCPrefix());
     builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
     Process process =
         builder
             .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(folder.log(role.name()).toFile()))
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(folder.logFile(role.name()).toFile()))
             .start();
     List<String> all = new ArrayList<>(arguments);
-    all.add(1, role.argument());
-    write(
+    all.add(1, role.toArgument());
+    writeToStdin(
         process,
         out -> {
           out.writeInt(all.size());
@@ -94,7 +96,7 @@ final class Processes {
    * Ctrl-C reaches all processes of a terminal, but the members must still finish the backlog. A
    * session of its own also gives a starting process its share of a busy processor.
    */
-  private static List<String> withoutCtrlC() {
+  private static List<String> ignoreCtrlCPrefix() {
     return Stream.of(
             List.of("/usr/bin/setsid"), List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh"))
         .filter(command -> Files.isExecutable(Path.of(command.get(0))))
@@ -106,7 +108,7 @@ final class Processes {
     void writeTo(DataOutputStream out) throws IOException;
   }
 
-  private static void write(Process process, Input input) {
+  private static void writeToStdin(Process process, Input input) {
     try {
       input.writeTo(new DataOutputStream(process.getOutputStream()));
       process.getOutputStream().flush();
@@ -123,30 +125,31 @@ final class Processes {
    * Restarts what has ended; throws if a process could not start at all, or could not write the
    * ledger.
    */
-  void supervise(Consumer<String> events) throws IOException {
+  void restartEndedProcesses(Consumer<String> events) throws IOException {
     for (int at = 0; at < children.size(); at++) {
       Child child = children.get(at);
       if (child.process.isAlive()) {
         continue;
       }
-      checker.follow();
+      checker.readNewEntries();
       String name = child.role.name();
       int status = child.process.exitValue();
-      if (status == LedgerWriter.UNWRITABLE) {
+      if (status == LedgerWriter.UNWRITABLE_EXIT_STATUS) {
         throw new IOException(
             "%s could not write to %s. Free space on that disk, or choose another with --out"
-                .formatted(name, folder.ledger()));
+                .formatted(name, folder.ledgerFile()));
       }
       if (!checker.isReady(name)) {
         throw new IOException(
             "%s did not start (exit status %s): %s".formatted(name, status, folder.endOfLog(name)));
       }
-      if (System.nanoTime() - child.startedAt >= BETWEEN_STARTS.toNanos()) {
+      if (System.nanoTime() - child.startedAtNanos >= MIN_RESTART_INTERVAL.toNanos()) {
         events.accept("%s ended with exit status %s, and is restarted".formatted(name, status));
-        checker.restarted(name);
+        checker.onRestarted(name);
         children.set(
             at,
-            started(new Role(run, child.role.sends(), child.role.index(), checker.nextNumber())));
+            startChild(
+                new Role(runId, child.role.isSender(), child.role.index(), checker.nextNumber())));
       }
     }
   }
@@ -154,15 +157,15 @@ final class Processes {
   /** Asks the senders to start no further messages. Sends in flight and the relays continue. */
   void endSending() {
     sending = false;
-    children.forEach(child -> write(child.process, out -> out.write(0)));
+    children.forEach(child -> writeToStdin(child.process, out -> out.write(0)));
   }
 
   /** Returns when these processes have ended; kills those that take too long. */
   void stop(Predicate<Role> which, Consumer<String> events) {
     List<Child> ending = children.stream().filter(child -> which.test(child.role)).toList();
     children.removeAll(ending);
-    ending.forEach(child -> write(child.process, DataOutputStream::close));
-    long end = System.nanoTime() + Role.CLOSING.toNanos();
+    ending.forEach(child -> writeToStdin(child.process, DataOutputStream::close));
+    long end = System.nanoTime() + Role.SHUTDOWN_TIMEOUT.toNanos();
     for (Child child : ending) {
       child
           .process
@@ -172,7 +175,7 @@ final class Processes {
       if (child.process.isAlive()) {
         events.accept(
             "%s did not end within %s, and is killed"
-                .formatted(child.role.name(), Spans.shown(Role.CLOSING)));
+                .formatted(child.role.name(), Spans.shown(Role.SHUTDOWN_TIMEOUT)));
       }
       child.process.destroyForcibly().onExit().join();
     }

@@ -15,57 +15,57 @@ import java.util.Locale;
 /** Shows how a run goes, and takes the operator's notes into the report. Confined to one thread. */
 final class Progress {
   /** How often the progress is printed when the output cannot redraw a line. */
-  private static final Duration PRINTED_EVERY = Duration.ofSeconds(10);
+  private static final Duration PRINT_INTERVAL = Duration.ofSeconds(10);
 
   private final Output output;
   private final ProgressLine line;
   private final RunFolder folder;
   private final Report report;
   private final GrowingFile notes;
-  private Duration nextPrint = PRINTED_EVERY;
+  private Duration nextPrint = PRINT_INTERVAL;
 
   Progress(Output output, ProgressLine line, RunFolder folder, Report report) {
     this.output = output;
     this.line = line;
     this.folder = folder;
     this.report = report;
-    this.notes = new GrowingFile(folder.notes());
+    this.notes = new GrowingFile(folder.notesFile());
   }
 
-  void say(String text) {
+  void printLine(String text) {
     line.erase();
     if (output.isJson()) {
-      output.remark(text);
+      output.printRemark(text);
     } else {
-      output.print(Report.clock(report.elapsed().toMillis()) + "  " + text);
+      output.print(Report.formatElapsed(report.elapsed().toMillis()) + "  " + text);
     }
   }
 
-  void sending(Duration duration) {
-    say(
+  void announceSending(Duration duration) {
+    printLine(
         "Sending for %s. Restart servers or cut links now; lines that you append to %s appear in the report"
-            .formatted(Spans.shown(duration), folder.notes()));
+            .formatted(Spans.shown(duration), folder.notesFile()));
   }
 
-  void event(String text) {
-    report.event(text);
-    say(text);
+  void recordEvent(String text) {
+    report.addEvent(text);
+    printLine(text);
   }
 
-  void show(Checker checker) throws IOException {
-    if (Files.exists(folder.notes())) {
-      notes.readNew(this::event);
+  void showStatus(Checker checker) throws IOException {
+    if (Files.exists(folder.notesFile())) {
+      notes.readNew(this::recordEvent);
     }
     if (checker.nextNumber() == 0) {
       return;
     }
     Duration now = report.elapsed();
     String confirmed =
-        String.format(Locale.ROOT, "confirmed %,d, not handled yet", checker.confirmed());
-    line.show(Report.clock(now.toMillis()) + "  " + confirmed, checker.backlog(), 0);
+        String.format(Locale.ROOT, "confirmed %,d, not handled yet", checker.confirmedCount());
+    line.show(Report.formatElapsed(now.toMillis()) + "  " + confirmed, checker.backlog(), 0);
     if (!output.isLive() && now.compareTo(nextPrint) >= 0) {
-      nextPrint = now.plus(PRINTED_EVERY);
-      say(String.format(Locale.ROOT, "%s %,d", confirmed, checker.backlog()));
+      nextPrint = now.plus(PRINT_INTERVAL);
+      printLine(String.format(Locale.ROOT, "%s %,d", confirmed, checker.backlog()));
     }
   }
 }

@@ -55,7 +55,7 @@ public final class ProveCommand extends Subcommand.OnBroker {
    * How long the shutdown waits after Ctrl-C. It is very long, since each remaining step has a
    * limit of its own.
    */
-  private static final Duration LONGEST_END = Duration.ofDays(1);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofDays(1);
 
   private final Terminal terminal;
   private final Class<?> childMain;
@@ -85,21 +85,21 @@ public final class ProveCommand extends Subcommand.OnBroker {
   public Integer call() throws IOException {
     if (role != null) {
       Role own = Role.parse(role);
-      Workload workload = options.workload(own.run());
+      Workload workload = options.toWorkload(own.runId());
       try (LedgerWriter ledger =
-          new LedgerWriter(RunFolder.of(options, workload).ledger(), own.name(), halt)) {
-        own.play(workload, access, runStores(own.run()), ledger, terminal.in());
+          new LedgerWriter(RunFolder.of(options, workload).ledgerFile(), own.name(), halt)) {
+        own.runSenderOrMember(workload, access, storesOfRun(own.runId()), ledger, terminal.in());
       }
       return Exit.FINE;
     }
-    options.check();
+    options.validate();
     refusePipes();
-    Workload workload = options.workload(UUID.randomUUID().toString().substring(0, 8));
-    Optional<RunStores> database = runStores(workload.id());
+    Workload workload = options.toWorkload(UUID.randomUUID().toString().substring(0, 8));
+    Optional<RunStores> database = storesOfRun(workload.id());
     RunFolder folder = RunFolder.of(options, workload);
-    try (Stop stop = Stop.atInterrupt(LONGEST_END)) {
-      int status = prove(workload, database, folder, stop);
-      if (stop.isAsked()) {
+    try (Stop stop = Stop.atInterrupt(SHUTDOWN_TIMEOUT)) {
+      int status = runProof(workload, database, folder, stop);
+      if (stop.isRequested()) {
         terminal.out().flush();
         terminal.err().flush();
         halt.accept(status); // otherwise the exit status would be that of the signal
@@ -108,14 +108,15 @@ public final class ProveCommand extends Subcommand.OnBroker {
     }
   }
 
-  private int prove(Workload workload, Optional<RunStores> database, RunFolder folder, Stop stop)
+  private int runProof(Workload workload, Optional<RunStores> database, RunFolder folder, Stop stop)
       throws IOException {
     List<String> arguments =
         Objects.requireNonNull(spec).root().commandLine().getParseResult().originalArgs();
     Report report =
-        new Report(terminal.secrets(), options.shown(), access.kind(), database.isPresent());
-    database.ifPresent(own -> report.stores(own.kinds()));
-    Checker checker = new Checker(folder.ledger(), report.start(), database.isPresent());
+        new Report(
+            terminal.secrets(), options.toReportFields(), access.kind(), database.isPresent());
+    database.ifPresent(own -> report.setStoreKinds(own.kinds()));
+    Checker checker = new Checker(folder.ledgerFile(), report.start(), database.isPresent());
     try (Site site = new Site(access, workload, database, report)) {
       folder.create();
       Processes processes = new Processes(childMain, arguments, workload.id(), folder, checker);
@@ -127,24 +128,25 @@ public final class ProveCommand extends Subcommand.OnBroker {
                 report,
                 new Progress(output, line, folder, report),
                 stop)
-            .on(site);
+            .executeOn(site);
       }
     }
-    folder.judge(checker, report);
-    boolean written = folder.write(report, output);
-    output.result(
-        report.fields(),
+    folder.judgeAndSaveContradictions(checker, report);
+    boolean written = folder.tryWriteReport(report, output);
+    output.printResult(
+        report.toJson(),
         () -> {
           report.print(output);
           if (written) {
-            output.print("Report: " + folder.page());
+            output.print("Report: " + folder.htmlReportFile());
           }
         });
     return report.exitStatus();
   }
 
-  private Optional<RunStores> runStores(String run) {
-    List<StoreLogin> logins = WrongUsage.checked(() -> stores.logins(terminal, access.timeout()));
+  private Optional<RunStores> storesOfRun(String run) {
+    List<StoreLogin> logins =
+        WrongUsage.wrapIllegalArgument(() -> stores.logins(terminal, access.timeout()));
     if (logins.size() > 1
         || logins.stream()
             .anyMatch(
@@ -158,7 +160,7 @@ public final class ProveCommand extends Subcommand.OnBroker {
         .map(
             login ->
                 login.kind() == Store.Kind.MONGODB
-                    ? new RunCollections(login.mongo(), run)
+                    ? new RunCollections(login.mongoClient(), run)
                     : new RunTables(login.database(), run));
   }
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 
 /** The workload and the limits of a proof, as the user gave them. */
 final class ProveOptions {
-  private static final Duration LONGEST = Duration.ofDays(14);
+  private static final Duration MAX_DURATION = Duration.ofDays(14);
 
   @Option(
       names = "--duration",
@@ -25,26 +25,26 @@ final class ProveOptions {
   Duration duration = Duration.ofMinutes(1);
 
   @Option(names = "--rate", paramLabel = "N", description = "Messages per second, 200 by default.")
-  int rate = 200;
+  int messagesPerSecond = 200;
 
   @Option(
       names = "--keys",
       paramLabel = "N",
       description =
           "The number of keys: at least 2, and 1000 by default. A few of them get many messages.")
-  int keys = 1_000;
+  int keyCount = 1_000;
 
   @Option(
       names = "--size",
       paramLabel = "BYTES",
       description = "The size of a body, 256 by default.")
-  int size = 256;
+  int bodyBytes = 256;
 
   @Option(
       names = "--members",
       paramLabel = "N",
       description = "The number of consumer processes, 3 by default.")
-  int members = 3;
+  int memberCount = 3;
 
   @Option(
       names = "--lanes",
@@ -56,7 +56,7 @@ final class ProveOptions {
       names = "--batch",
       paramLabel = "N",
       description = "The most messages in one call of a handler, 1 by default.")
-  int batch = 1;
+  int batchSize = 1;
 
   @Option(
       names = "--prefix",
@@ -78,55 +78,56 @@ final class ProveOptions {
       description =
           "A new or empty folder for the report, the ledger and the logs; by default named like the"
               + " topic.")
-  @Nullable Path out;
+  @Nullable Path outputFolder;
 
   Duration patience(boolean interrupted) {
     return Objects.requireNonNullElse(patience, Duration.ofSeconds(interrupted ? 20 : 120));
   }
 
-  Workload workload(String id) {
-    return new Workload(prefix, id, rate, keys, size, lanes, batch);
+  Workload toWorkload(String id) {
+    return new Workload(prefix, id, messagesPerSecond, keyCount, bodyBytes, lanes, batchSize);
   }
 
-  void check() {
-    WrongUsage.requireWithin("--rate", rate, 1, 1_000_000);
-    WrongUsage.requireWithin("--keys", keys, Workload.SENDERS, Checker.MAX_KEYS);
-    WrongUsage.requireWithin("--size", size, 0, 16 << 20);
-    WrongUsage.requireWithin("--members", members, 1, 64);
-    WrongUsage.requireWithin("--batch", batch, 1, 1_000);
+  void validate() {
+    WrongUsage.requireWithin("--rate", messagesPerSecond, 1, 1_000_000);
+    WrongUsage.requireWithin("--keys", keyCount, Workload.SENDERS, Checker.MAX_KEYS);
+    WrongUsage.requireWithin("--size", bodyBytes, 0, 16 << 20);
+    WrongUsage.requireWithin("--members", memberCount, 1, 64);
+    WrongUsage.requireWithin("--batch", batchSize, 1, 1_000);
     WrongUsage.requireWithin("--lanes", lanes, 1, TopicSpec.MAX_LANES);
-    WrongUsage.requireWithin("--duration in seconds", duration.toSeconds(), 1, LONGEST.toSeconds());
     WrongUsage.requireWithin(
-        "--patience in seconds", patience(false).toSeconds(), 1, LONGEST.toSeconds());
+        "--duration in seconds", duration.toSeconds(), 1, MAX_DURATION.toSeconds());
+    WrongUsage.requireWithin(
+        "--patience in seconds", patience(false).toSeconds(), 1, MAX_DURATION.toSeconds());
     if (!prefix.matches("[A-Za-z0-9][\\w.-]{0,39}")) {
       throw new WrongUsage(
           "--prefix takes up to 40 letters, digits, dots, hyphens and underscores, and begins with"
               + " a letter or digit");
     }
     long most = Runtime.getRuntime().maxMemory() / 2 / Checker.BYTES_PER_MESSAGE;
-    if (rate * duration.toSeconds() > most) {
+    if (messagesPerSecond * duration.toSeconds() > most) {
       throw new WrongUsage(
           "This heap can check %s messages, but %s would be sent. Lower --rate or --duration, or raise -Xmx in JDK_JAVA_OPTIONS"
-              .formatted(most, rate * duration.toSeconds()));
+              .formatted(most, messagesPerSecond * duration.toSeconds()));
     }
   }
 
-  Map<String, @Nullable Object> shown() {
+  Map<String, @Nullable Object> toReportFields() {
     return Output.fields(
         "duration",
         Spans.shown(duration),
         "rate",
-        rate,
+        messagesPerSecond,
         "keys",
-        keys,
+        keyCount,
         "size",
-        size,
+        bodyBytes,
         "members",
-        members,
+        memberCount,
         "lanes",
         lanes,
         "batch",
-        batch,
+        batchSize,
         "patience",
         Spans.shown(patience(false)));
   }

@@ -20,13 +20,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * its input, so also if the parent is killed.
  *
  * @param index from 0, among the senders or the members
- * @param first the lowest number that a sender may give a message
+ * @param firstNumber the lowest number that a sender may give a message
  */
-record Role(String run, boolean sends, int index, long first) {
+record Role(String runId, boolean isSender, int index, long firstNumber) {
   static final String OPTION = "--role";
 
   /** The longest time that a child process gets to shut down in order. */
-  static final Duration CLOSING = Duration.ofSeconds(45);
+  static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(45);
 
   static Role parse(String text) {
     String[] parts = text.split(",", -1);
@@ -37,28 +37,29 @@ record Role(String run, boolean sends, int index, long first) {
         Long.parseLong(parts[3]));
   }
 
-  String argument() {
-    return OPTION + "=" + run + "," + sends + "," + index + "," + first;
+  String toArgument() {
+    return OPTION + "=" + runId + "," + isSender + "," + index + "," + firstNumber;
   }
 
   String name() {
-    return (sends ? "sender-" : "member-") + (index + 1);
+    return (isSender ? "sender-" : "member-") + (index + 1);
   }
 
-  void play(
+  void runSenderOrMember(
       Workload workload,
       Access access,
       Optional<RunStores> stores,
       LedgerWriter writer,
       InputStream parent) {
-    try (Stop stop = Stop.atInterrupt(CLOSING)) {
+    try (Stop stop = Stop.atInterrupt(SHUTDOWN_TIMEOUT)) {
       AtomicBoolean sending = new AtomicBoolean(true);
-      Thread listener = new Thread(() -> obey(parent, sending, stop), "bowline-prove-parent");
+      Thread listener =
+          new Thread(() -> listenToParent(parent, sending, stop), "bowline-prove-parent");
       listener.setDaemon(true);
       listener.start();
       try (Bowline bowline = access.connect()) {
-        if (sends) {
-          new Sender(workload, writer, stop, index, first).run(bowline, stores, sending::get);
+        if (isSender) {
+          new Sender(workload, writer, stop, index, firstNumber).run(bowline, stores, sending::get);
         } else {
           new Member(workload, writer, stop).run(bowline, stores);
         }
@@ -66,7 +67,7 @@ record Role(String run, boolean sends, int index, long first) {
     }
   }
 
-  private static void obey(InputStream parent, AtomicBoolean sending, Stop stop) {
+  private static void listenToParent(InputStream parent, AtomicBoolean sending, Stop stop) {
     try {
       while (parent.read() >= 0) {
         sending.set(false);
@@ -74,6 +75,6 @@ record Role(String run, boolean sends, int index, long first) {
     } catch (IOException gone) {
       sending.set(false);
     }
-    stop.ask();
+    stop.request();
   }
 }

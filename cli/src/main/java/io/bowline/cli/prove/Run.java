@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * The steps of a proof: create, send, drain, collect the evidence, remove. Confined to one thread.
  */
 final class Run {
-  private static final Duration LONGEST_START = Duration.ofMinutes(5);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final ProveOptions options;
   private final Processes processes;
@@ -39,51 +39,52 @@ final class Run {
     this.stop = stop;
   }
 
-  void on(Site site) throws IOException {
+  void executeOn(Site site) throws IOException {
     try {
-      if (site.create(progress::say)) {
-        work();
-        progress.say("Reading what the servers hold");
-        site.collect(checker, patience());
+      if (site.tryCreateResources(progress::printLine)) {
+        sendAndDrain();
+        progress.printLine("Reading what the servers hold");
+        site.collectEvidence(checker, progressTimeout());
       }
     } finally {
-      site.remove();
+      site.removeResources();
     }
   }
 
-  private void work() throws IOException {
+  private void sendAndDrain() throws IOException {
     try {
-      progress.say("Starting the members and the senders");
-      start(false, options.members);
-      start(true, Workload.SENDERS);
-      progress.sending(options.duration);
-      await(stop::isAsked, () -> options.duration);
+      progress.printLine("Starting the members and the senders");
+      startAndAwaitReady(false, options.memberCount);
+      startAndAwaitReady(true, Workload.SENDERS);
+      progress.announceSending(options.duration);
+      superviseUntil(stop::isRequested, () -> options.duration);
       processes.endSending();
-      progress.event(
-          stop.isAsked()
+      progress.recordEvent(
+          stop.isRequested()
               ? "Sending was stopped; finishing the backlog"
               : "Sending has ended; finishing the backlog");
-      if (drain()) {
+      if (awaitEmptyBacklog()) {
         // The senders' last sends are confirmed only now.
-        processes.stop(Role::sends, progress::event);
-        drain();
+        processes.stop(Role::isSender, progress::recordEvent);
+        awaitEmptyBacklog();
       }
     } catch (IOException failure) {
-      report.incomplete("The run ended early: " + failure.getMessage());
+      report.markIncomplete("The run ended early: " + failure.getMessage());
     } finally {
-      progress.say("Stopping the processes, which may take " + Spans.shown(Role.CLOSING));
-      processes.stop(role -> true, progress::event);
+      progress.printLine(
+          "Stopping the processes, which may take " + Spans.shown(Role.SHUTDOWN_TIMEOUT));
+      processes.stop(role -> true, progress::recordEvent);
     }
-    checker.follow();
+    checker.readNewEntries();
   }
 
-  private void start(boolean senders, int count) throws IOException {
+  private void startAndAwaitReady(boolean senders, int count) throws IOException {
     processes.start(senders, count);
-    if (!await(() -> stop.isAsked() || processes.areReady(), () -> LONGEST_START)) {
+    if (!superviseUntil(() -> stop.isRequested() || processes.areReady(), () -> START_TIMEOUT)) {
       throw new IOException(
-          "its processes did not start within " + Spans.shown(LONGEST_START) + "; see their logs");
+          "its processes did not start within " + Spans.shown(START_TIMEOUT) + "; see their logs");
     }
-    if (stop.isAsked()) {
+    if (stop.isRequested()) {
       throw new IOException("it was interrupted during its start");
     }
   }
@@ -92,32 +93,34 @@ final class Run {
    * Waits as long as the backlog keeps changing, but after Ctrl-C for only one more timeout.
    * Returns whether the backlog is empty.
    */
-  private boolean drain() throws IOException {
-    checker.follow();
+  private boolean awaitEmptyBacklog() throws IOException {
+    checker.readNewEntries();
     while (checker.backlog() > 0) {
       long before = checker.backlog();
-      if (!await(
-          () -> stop.isAsked() ? checker.backlog() == 0 : checker.backlog() != before,
-          this::patience)) {
-        progress.event("Stopped waiting for the backlog after " + Spans.shown(patience()));
+      if (!superviseUntil(
+          () -> stop.isRequested() ? checker.backlog() == 0 : checker.backlog() != before,
+          this::progressTimeout)) {
+        progress.recordEvent(
+            "Stopped waiting for the backlog after " + Spans.shown(progressTimeout()));
         return false;
       }
     }
     return true;
   }
 
-  private Duration patience() {
-    return options.patience(stop.isAsked());
+  private Duration progressTimeout() {
+    return options.patience(stop.isRequested());
   }
 
-  private boolean await(BooleanSupplier condition, Supplier<Duration> limit) throws IOException {
+  private boolean superviseUntil(BooleanSupplier condition, Supplier<Duration> limit)
+      throws IOException {
     long since = System.nanoTime();
-    return Polling.until(
+    return Polling.awaitCondition(
         () -> {
-          processes.supervise(progress::event);
-          checker.follow();
-          checker.timeline().reach(report.elapsed().toMillis());
-          progress.show(checker);
+          processes.restartEndedProcesses(progress::recordEvent);
+          checker.readNewEntries();
+          checker.timeline().extendTo(report.elapsed().toMillis());
+          progress.showStatus(checker);
           return condition.getAsBoolean();
         },
         () -> System.nanoTime() - since >= limit.get().toNanos());

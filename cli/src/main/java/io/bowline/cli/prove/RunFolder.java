@@ -26,30 +26,31 @@ record RunFolder(Path path) {
   private static final int RESERVED_BYTES = 2 << 20;
 
   static RunFolder of(ProveOptions options, Workload workload) {
-    return new RunFolder(options.out == null ? Path.of(workload.topic()) : options.out);
+    return new RunFolder(
+        options.outputFolder == null ? Path.of(workload.topic()) : options.outputFolder);
   }
 
-  Path ledger() {
+  Path ledgerFile() {
     return path.resolve("ledger.txt");
   }
 
-  Path notes() {
+  Path notesFile() {
     return path.resolve("notes.txt");
   }
 
-  Path page() {
+  Path htmlReportFile() {
     return path.resolve("report.html");
   }
 
-  Path log(String process) {
+  Path logFile(String process) {
     return path.resolve(process + ".log");
   }
 
-  private Path contradictions() {
+  private Path contradictionsFile() {
     return path.resolve("contradictions.txt");
   }
 
-  private Path reserve() {
+  private Path reserveFile() {
     return path.resolve(".reserved");
   }
 
@@ -59,14 +60,14 @@ record RunFolder(Path path) {
         throw new WrongUsage("The folder %s is not empty. Give --out a new one".formatted(path));
       }
       try {
-        Files.write(reserve(), new byte[RESERVED_BYTES]);
+        Files.write(reserveFile(), new byte[RESERVED_BYTES]);
       } catch (IOException full) {
-        Files.deleteIfExists(reserve());
+        Files.deleteIfExists(reserveFile());
         throw full;
       }
-      Files.createFile(ledger());
-      Files.createFile(notes());
-      Files.createFile(contradictions());
+      Files.createFile(ledgerFile());
+      Files.createFile(notesFile());
+      Files.createFile(contradictionsFile());
     } catch (IOException unusable) {
       throw new WrongUsage(
           "Cannot write to the folder %s: %s. Give --out another one".formatted(path, unusable));
@@ -76,14 +77,14 @@ record RunFolder(Path path) {
   /** The error with which a process ended, or else its last line. */
   String endOfLog(String process) throws IOException {
     AtomicReference<String> last = new AtomicReference<>("it logged nothing");
-    new GrowingFile(log(process))
+    new GrowingFile(logFile(process))
         .readNew(line -> last.updateAndGet(before -> before.startsWith("bowline") ? before : line));
-    return last.get() + " (" + log(process) + ")";
+    return last.get() + " (" + logFile(process) + ")";
   }
 
   /** Completes the report. It names only the first contradictions, so all go into a file. */
-  void judge(Checker checker, Report report) throws IOException {
-    try (PrintWriter all = new PrintWriter(contradictions().toFile(), UTF_8)) {
+  void judgeAndSaveContradictions(Checker checker, Report report) throws IOException {
+    try (PrintWriter all = new PrintWriter(contradictionsFile().toFile(), UTF_8)) {
       report.judge(checker, all::println);
       if (all.checkError()) {
         log.warn("contradictions.txt is incomplete, since it could not be written");
@@ -92,14 +93,14 @@ record RunFolder(Path path) {
   }
 
   /** Returns false, after a remark, if the report cannot be written. */
-  boolean write(Report report, Output output) {
+  boolean tryWriteReport(Report report, Output output) {
     try {
-      Files.deleteIfExists(reserve());
-      Files.writeString(path.resolve("report.json"), output.part(report.fields()) + "\n");
-      Files.writeString(page(), report.page());
+      Files.deleteIfExists(reserveFile());
+      Files.writeString(path.resolve("report.json"), output.toJsonLine(report.toJson()) + "\n");
+      Files.writeString(htmlReportFile(), report.toHtml());
       return true;
     } catch (IOException full) {
-      output.remark("The report cannot be written to %s: %s".formatted(path, full));
+      output.printRemark("The report cannot be written to %s: %s".formatted(path, full));
       return false;
     }
   }

@@ -33,15 +33,15 @@ import org.jspecify.annotations.Nullable;
  * go into the report.
  */
 final class Site implements AutoCloseable {
-  private static final Duration BETWEEN_ATTEMPTS = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
   private final Workload workload;
   private final Optional<RunStores> stores;
   private final Report report;
-  private final Map<String, Step> removals = new LinkedHashMap<>();
+  private final Map<String, Step> cleanupSteps = new LinkedHashMap<>();
   private final StorageLimits limits = new StorageLimits();
-  private final @Nullable Bowline connected;
-  private Duration patienceLeft = Duration.ZERO;
+  private final @Nullable Bowline connection;
+  private Duration retryTimeLeft = Duration.ZERO;
 
   private interface Step {
     void run() throws SQLException;
@@ -52,21 +52,21 @@ final class Site implements AutoCloseable {
     this.workload = workload;
     this.stores = stores;
     this.report = report;
-    this.connected = connect(access, report);
+    this.connection = tryConnect(access, report);
   }
 
-  private static @Nullable Bowline connect(Access access, Report report) {
+  private static @Nullable Bowline tryConnect(Access access, Report report) {
     try {
       return access.connect();
     } catch (Unreachable away) {
-      report.incomplete("The broker was not reached: " + away.getMessage());
+      report.markIncomplete("The broker was not reached: " + away.getMessage());
       return null;
     }
   }
 
   /** Creates the stores and the topics of the run, and returns whether the run can begin. */
-  boolean create(Consumer<String> progress) {
-    Bowline bowline = connected;
+  boolean tryCreateResources(Consumer<String> progress) {
+    Bowline bowline = connection;
     if (bowline == null) {
       return false;
     }
@@ -80,46 +80,47 @@ final class Site implements AutoCloseable {
         stores
             .flatMap(
                 own ->
-                    attempt(() -> createStores(own))
+                    runWithRetries(() -> createStores(own))
                         .map(why -> "The %s could not be created: %s".formatted(own.name(), why)))
             .or(
                 () ->
-                    attempt(() -> createTopics(bowline))
+                    runWithRetries(() -> createTopics(bowline))
                         .map(
                             why ->
                                 "The topics could not be created. The user must be allowed to create topics and groups that begin with '%s' (see --prefix). %s"
                                     .formatted(workload.prefix(), why)));
-    failure.ifPresent(report::incomplete);
+    failure.ifPresent(report::markIncomplete);
     if (failure.isEmpty()) {
-      audit(bowline);
-      attempt(() -> bowline.admin().versions().forEach(report::version))
+      auditTopic(bowline);
+      runWithRetries(() -> bowline.admin().versions().forEach(report::addVersion))
           .ifPresent(
               why -> {
-                report.version("broker", "not readable");
-                report.notChecked("the broker's version", why);
+                report.addVersion("broker", "not readable");
+                report.addUnchecked("the broker's version", why);
               });
     }
     return failure.isEmpty();
   }
 
-  private void audit(Bowline bowline) {
-    attempt(
+  private void auditTopic(Bowline bowline) {
+    runWithRetries(
             () -> {
               AuditReport found = bowline.audit(workload.topic());
-              report.audit(found);
+              report.setAudit(found);
               found.topics().forEach(limits::add);
             })
         .ifPresent(
             why -> {
-              report.notChecked(
-                  "the broker's settings at " + Report.clock(report.elapsed().toMillis()), why);
-              limits.auditFailed(why);
+              report.addUnchecked(
+                  "the broker's settings at " + Report.formatElapsed(report.elapsed().toMillis()),
+                  why);
+              limits.onAuditFailed(why);
             });
   }
 
   private void createStores(RunStores own) throws SQLException {
-    report.version("database", own.server());
-    removals.put("the " + own.name(), own::drop);
+    report.addVersion("database", own.readServerVersion());
+    cleanupSteps.put("the " + own.name(), own::drop);
     own.create();
   }
 
@@ -142,14 +143,14 @@ final class Site implements AutoCloseable {
                               Verdict.REFUSED, "This transport cannot delete topics"))
                   .delete(topic));
     }
-    removals.putAll(deletions);
+    cleanupSteps.putAll(deletions);
     try {
       bowline.admin().ensure(workload.spec());
     } catch (TransportException failure) {
-      if (failure.verdict() == Verdict.REFUSED && isAbsent(transport)) {
+      if (failure.verdict() == Verdict.REFUSED && isTopicAbsent(transport)) {
         // The topic does not exist, so a refused deletion of its parts is not worth a remark.
-        removals.keySet().removeAll(deletions.keySet());
-        deletions.values().forEach(this::attempt);
+        cleanupSteps.keySet().removeAll(deletions.keySet());
+        deletions.values().forEach(this::runWithRetries);
       }
       throw failure;
     }
@@ -159,7 +160,7 @@ final class Site implements AutoCloseable {
    * Whether the run's topic is known not to exist. Only a refusal shows that: a broker that does
    * not answer may have the topic.
    */
-  private boolean isAbsent(Transport transport) {
+  private boolean isTopicAbsent(Transport transport) {
     try {
       transport.lanes(workload.topic());
       return false;
@@ -172,88 +173,91 @@ final class Site implements AutoCloseable {
    * Gives the checker what the servers hold. No process may run, so that no message moves
    * meanwhile.
    */
-  void collect(Checker checker, Duration patience) {
-    patienceLeft = patience;
-    Bowline bowline = Objects.requireNonNull(connected);
+  void collectEvidence(Checker checker, Duration patience) {
+    retryTimeLeft = patience;
+    Bowline bowline = Objects.requireNonNull(connection);
     TopicReader reader = new TopicReader(bowline, transportOf(bowline), patience);
     AtomicLong row = new AtomicLong();
     stores
         .flatMap(
             own ->
-                attempt(
+                runWithRetries(
                     () -> {
-                      own.readEffects(row, checker::effect);
+                      own.readEffects(row, checker::recordEffect);
                       own.readOutbox(
                           message -> {
-                            checker.waits(message);
-                            checker.stored(message);
+                            checker.recordWaiting(message);
+                            checker.recordStored(message);
                           });
-                      own.readRetries(checker::waits);
+                      own.readRetries(checker::recordWaiting);
                     }))
         .ifPresent(
             why ->
-                checker.cannotCheck(
+                checker.recordMissingEvidence(
                     "The database could not be read: " + why,
                     Promise.NOT_LOST,
                     Promise.REJECTED_ABSENT,
                     Promise.IN_ORDER,
                     Promise.ONCE,
                     Promise.STORED));
-    attempt(
+    runWithRetries(
             () -> {
-              reader.read(workload.topic(), workload.group(), checker::waits);
+              reader.read(workload.topic(), workload.group(), checker::recordWaiting);
               reader.read(
-                  workload.deadLetters(), TopicSpec.replayGroup(workload.group()), checker::dead);
+                  workload.deadLetters(),
+                  TopicSpec.replayGroup(workload.group()),
+                  checker::recordDeadLetter);
             })
         .ifPresent(
             why ->
-                checker.cannotCheck(
+                checker.recordMissingEvidence(
                     "The broker could not be read: " + why,
                     Promise.NOT_LOST,
                     Promise.REJECTED_ABSENT));
-    attempt(() -> reader.read(workload.topic(), workload.lateGroup(), checker::stored))
+    runWithRetries(() -> reader.read(workload.topic(), workload.lateGroup(), checker::recordStored))
         .ifPresent(
             why ->
-                checker.cannotCheck(
+                checker.recordMissingEvidence(
                     "The late group could not read the topic: " + why,
                     Promise.STORED,
                     Promise.REJECTED_ABSENT));
     Duration readAt = report.elapsed();
-    audit(bowline); // audits again, since settings may have changed
-    limits.excuse(checker, readAt);
+    auditTopic(bowline); // audits again, since settings may have changed
+    limits.reportRemovableMessages(checker, readAt);
   }
 
-  void remove() {
-    removals.forEach(
+  void removeResources() {
+    cleanupSteps.forEach(
         (what, step) ->
-            attempt(step)
-                .ifPresent(why -> report.leftBehind("Remove %s by hand. %s".formatted(what, why))));
+            runWithRetries(step)
+                .ifPresent(
+                    why -> report.addCleanupFailure("Remove %s by hand. %s".formatted(what, why))));
   }
 
   /**
    * Runs a step, and repeats it while its server is unreachable and time is left. Returns why the
    * step failed, or empty if it succeeded.
    */
-  private Optional<String> attempt(Step step) {
+  private Optional<String> runWithRetries(Step step) {
     while (true) {
       long since = System.nanoTime();
       try {
         step.run();
         return Optional.empty();
       } catch (SQLException | RuntimeException failure) {
-        patienceLeft = patienceLeft.minusNanos(System.nanoTime() - since).minus(BETWEEN_ATTEMPTS);
-        if (patienceLeft.isNegative() || Exit.of(failure) != Exit.UNREACHABLE) {
+        retryTimeLeft = retryTimeLeft.minusNanos(System.nanoTime() - since).minus(RETRY_DELAY);
+        if (retryTimeLeft.isNegative() || Exit.of(failure) != Exit.UNREACHABLE) {
           return Optional.of(String.valueOf(failure.getMessage()));
         }
-        LockSupport.parkNanos(BETWEEN_ATTEMPTS.toNanos());
+        LockSupport.parkNanos(RETRY_DELAY.toNanos());
       }
     }
   }
 
   @Override
   public void close() {
-    if (connected != null) {
-      connected.close();
+    if (connection != null) {
+      connection.close();
     }
   }
 }

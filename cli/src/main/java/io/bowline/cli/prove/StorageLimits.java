@@ -16,12 +16,12 @@ import java.util.stream.Stream;
  */
 final class StorageLimits {
   /** The audit's checks of limits that can remove a message of any age. */
-  private static final Set<String> CHECKS =
+  private static final Set<String> LIMIT_CHECK_NAMES =
       Set.of("retention-bytes", "cleanup-policy", "overflow", "expires");
 
   private final Set<String> limits = new LinkedHashSet<>();
   private Duration retention = TopicAudit.FOR_EVER;
-  private String unreadBecause = "";
+  private String unreadableReason = "";
 
   void add(TopicAudit audit) {
     audit
@@ -29,20 +29,20 @@ final class StorageLimits {
         .value()
         .filter(kept -> kept.compareTo(retention) < 0)
         .ifPresent(kept -> retention = kept);
-    reads(audit, Finding.Status.FAIL).forEach(limits::add);
-    unreadBecause =
+    limitsWithStatus(audit, Finding.Status.FAIL).forEach(limits::add);
+    unreadableReason =
         audit.retention().value().isEmpty()
             ? audit.retention().why()
-            : reads(audit, Finding.Status.UNVERIFIABLE).findFirst().orElse("");
+            : limitsWithStatus(audit, Finding.Status.UNVERIFIABLE).findFirst().orElse("");
   }
 
-  void auditFailed(String why) {
-    unreadBecause = why;
+  void onAuditFailed(String why) {
+    unreadableReason = why;
   }
 
-  private static Stream<String> reads(TopicAudit audit, Finding.Status status) {
+  private static Stream<String> limitsWithStatus(TopicAudit audit, Finding.Status status) {
     return audit.findings().stream()
-        .filter(one -> one.status() == status && CHECKS.contains(one.check().name()))
+        .filter(one -> one.status() == status && LIMIT_CHECK_NAMES.contains(one.check().name()))
         .map(Finding::read);
   }
 
@@ -50,19 +50,19 @@ final class StorageLimits {
    * Notifies the checker of the messages that the broker may have removed on purpose, by the given
    * time after the start.
    */
-  void excuse(Checker checker, Duration readAt) {
+  void reportRemovableMessages(Checker checker, Duration readAt) {
     if (!limits.isEmpty()) {
-      checker.mayBeRemoved(
+      checker.recordRemovable(
           Long.MAX_VALUE,
           "a limit of the topic may have removed them (%s). Lift it for the topics of a proof"
               .formatted(String.join("; ", limits)));
-    } else if (!unreadBecause.isEmpty()) {
-      checker.mayBeRemoved(
+    } else if (!unreadableReason.isEmpty()) {
+      checker.recordRemovable(
           Long.MAX_VALUE,
           "a limit may have removed them, and the topic's limits could not be read (%s)"
-              .formatted(unreadBecause));
+              .formatted(unreadableReason));
     } else if (retention.compareTo(readAt) < 0) {
-      checker.mayBeRemoved(
+      checker.recordRemovable(
           readAt.minus(retention).toMillis(),
           "the topic's retention of %s may have removed them. Raise it, or shorten --duration"
               .formatted(Spans.shown(retention)));

@@ -28,33 +28,33 @@ import java.util.function.LongConsumer;
  * never silence.
  */
 final class TopicReader {
-  private static final String END = "prove-end";
-  private static final Duration LEAST_PATIENCE = Duration.ofSeconds(30);
+  private static final String END_MARK_HEADER = "prove-end";
+  private static final Duration MIN_STALL_TIMEOUT = Duration.ofSeconds(30);
 
   private final Bowline bowline;
   private final Transport transport;
-  private final Duration patience;
-  private volatile long lastProgress;
+  private final Duration stallTimeout;
+  private volatile long lastProgressNanos;
 
-  TopicReader(Bowline bowline, Transport transport, Duration patience) {
+  TopicReader(Bowline bowline, Transport transport, Duration stallTimeout) {
     this.bowline = bowline;
     this.transport = transport;
-    this.patience = Collections.max(List.of(patience, LEAST_PATIENCE));
+    this.stallTimeout = Collections.max(List.of(stallTimeout, MIN_STALL_TIMEOUT));
   }
 
   /** Passes on the numbers of the messages, one at a time and perhaps repeatedly. */
   void read(String topic, String group, LongConsumer numbers) {
-    lastProgress = System.nanoTime();
+    lastProgressNanos = System.nanoTime();
     Optional<BacklogCursor> browsed = bowline.admin().browse(topic, group);
     if (browsed.isEmpty()) {
-      consume(topic, group, numbers);
+      readAsMember(topic, group, numbers);
       return;
     }
     try (BacklogCursor cursor = browsed.get()) {
       while (!cursor.isAtEnd()) {
-        cursor.next(Polling.TICK).forEach(delivery -> found(delivery.headers(), numbers));
+        cursor.next(Polling.INTERVAL).forEach(delivery -> onMessage(delivery.headers(), numbers));
         if (isStalled()) {
-          throw stalled(topic);
+          throw stallFailure(topic);
         }
       }
     }
@@ -64,38 +64,38 @@ final class TopicReader {
    * Reads as a member of the group, for a broker that delivers only to members. What a member holds
    * is counted only after it has left.
    */
-  private void consume(String topic, String group, LongConsumer numbers) {
+  private void readAsMember(String topic, String group, LongConsumer numbers) {
     BrokerAdmin admin = bowline.admin();
-    Set<String> unread = markEnds(topic);
+    Set<String> unread = sendEndMarks(topic);
     BooleanSupplier empty = () -> unread.isEmpty() && admin.backlog(topic, group).messages() == 0;
     do {
       if (isStalled()) {
-        throw stalled(topic);
+        throw stallFailure(topic);
       }
       ReliableConsumer member =
           bowline
               .consumer(topic, group)
               .start(
                   message -> {
-                    found(message.headers(), numbers);
-                    unread.remove(message.headers().getOrDefault(END, ""));
+                    onMessage(message.headers(), numbers);
+                    unread.remove(message.headers().getOrDefault(END_MARK_HEADER, ""));
                   });
       try (member) {
-        await(topic, empty);
+        awaitUnlessStalled(topic, empty);
       }
-      await(topic, () -> !admin.holdsUncounted(topic, group));
+      awaitUnlessStalled(topic, () -> !admin.holdsUncounted(topic, group));
     } while (!empty.getAsBoolean());
   }
 
   /** Sends a last message to each lane, since a queue without a leader is counted as empty. */
-  private Set<String> markEnds(String topic) {
+  private Set<String> sendEndMarks(String topic) {
     Set<String> marks = ConcurrentHashMap.newKeySet();
     for (int lane = transport.lanes(topic) - 1; lane >= 0; lane--) {
       String mark = UUID.randomUUID().toString();
       marks.add(mark);
       try {
         transport
-            .send(new Outgoing(mark, topic, lane, null, Map.of(END, mark), new byte[0]))
+            .send(new Outgoing(mark, topic, lane, null, Map.of(END_MARK_HEADER, mark), new byte[0]))
             .join();
       } catch (CompletionException failed) {
         throw TransportException.of(failed);
@@ -104,25 +104,25 @@ final class TopicReader {
     return marks;
   }
 
-  private synchronized void found(Map<String, String> headers, LongConsumer numbers) {
-    lastProgress = System.nanoTime();
+  private synchronized void onMessage(Map<String, String> headers, LongConsumer numbers) {
+    lastProgressNanos = System.nanoTime();
     Workload.number(headers).ifPresent(numbers);
   }
 
-  private void await(String topic, BooleanSupplier condition) {
-    if (!Polling.until(condition::getAsBoolean, this::isStalled)) {
-      throw stalled(topic);
+  private void awaitUnlessStalled(String topic, BooleanSupplier condition) {
+    if (!Polling.awaitCondition(condition::getAsBoolean, this::isStalled)) {
+      throw stallFailure(topic);
     }
   }
 
   private boolean isStalled() {
-    return System.nanoTime() - lastProgress > patience.toNanos();
+    return System.nanoTime() - lastProgressNanos > stallTimeout.toNanos();
   }
 
-  private TransportException stalled(String topic) {
+  private TransportException stallFailure(String topic) {
     return new TransportException(
         Verdict.UNKNOWN,
         "Topic %s has more messages, but delivered none for %s"
-            .formatted(topic, Spans.shown(patience)));
+            .formatted(topic, Spans.shown(stallTimeout)));
   }
 }

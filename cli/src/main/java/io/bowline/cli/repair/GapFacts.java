@@ -23,7 +23,7 @@ import java.util.TreeMap;
  */
 public record GapFacts(Map<Integer, List<ChainState>> lanes, List<Gap> missing, ResentGaps resent) {
   /** The notice that says up to where a gap store can detect losses. */
-  public static final String LIMIT =
+  public static final String COVERAGE_NOTICE =
       "Checked up to the last message or watermark that the group has received from each of"
           + " Bowline's producers";
 
@@ -74,11 +74,11 @@ public record GapFacts(Map<Integer, List<ChainState>> lanes, List<Gap> missing, 
   public static Optional<String> recordResent(GapStore store, Gap gap) {
     String why = "another resend was recorded at the same moment";
     try {
-      if (ResentGaps.record(store, gap, Clock.systemUTC().instant())) {
+      if (ResentGaps.tryRecordResend(store, gap, Clock.systemUTC().instant())) {
         return Optional.empty();
       }
     } catch (RuntimeException failure) {
-      Failures.trace(failure);
+      Failures.logStackTrace(failure);
       why = String.valueOf(failure.getMessage());
     }
     return Optional.of(

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** Changes keys in a retry store and logs that, or says why it cannot. Thread-safe. */
 public final class KeyRepair {
   private final StoredKeys keys;
-  private final String where;
+  private final String groupDescription;
   private final Operator operator;
-  private final UnaryOperator<String> absent;
+  private final UnaryOperator<String> absentKeyRefusal;
 
   /**
    * What became of a key.
@@ -30,24 +30,24 @@ public final class KeyRepair {
   /**
    * Works on the keys of this topic and group.
    *
-   * @param absent gives the refusal for a key without stored messages
+   * @param absentKeyRefusal gives the refusal for a key without stored messages
    */
   public KeyRepair(
       StoredKeys keys,
       String topic,
       String group,
       Operator operator,
-      UnaryOperator<String> absent) {
+      UnaryOperator<String> absentKeyRefusal) {
     this.keys = keys;
-    this.where = "group %s of topic %s".formatted(group, topic);
+    this.groupDescription = "group %s of topic %s".formatted(group, topic);
     this.operator = operator;
-    this.absent = absent;
+    this.absentKeyRefusal = absentKeyRefusal;
   }
 
   /** Makes a key due now; see {@link StoredKeys#retry}. */
   public Outcome retry(String key) {
     String running = "A member is handling key %s: wait for the outcome".formatted(key);
-    return change(
+    return changeAndLog(
         key,
         "due now",
         () -> keys.retry(key),
@@ -57,7 +57,8 @@ public final class KeyRepair {
   /** Gives up the first message of a parked key; see {@link StoredKeys#skip}. */
   public Outcome skip(String key, String id) {
     String effect = "due now, and message %s goes to the dead letters".formatted(id);
-    return change(key, effect, () -> keys.skip(key, id), found -> obstacle(key, id, found));
+    return changeAndLog(
+        key, effect, () -> keys.skip(key, id), found -> findRefusalReason(key, id, found));
   }
 
   /** Replaces the body of the first message of a parked key; see {@link StoredKeys#edit}. */
@@ -65,10 +66,11 @@ public final class KeyRepair {
     String effect =
         "due now, with a new body of %s for message %s"
             .formatted(Plural.of(body.length, "byte"), id);
-    return change(key, effect, () -> keys.edit(key, id, body), found -> obstacle(key, id, found));
+    return changeAndLog(
+        key, effect, () -> keys.edit(key, id, body), found -> findRefusalReason(key, id, found));
   }
 
-  private Outcome change(
+  private Outcome changeAndLog(
       String key,
       String effect,
       BooleanSupplier change,
@@ -77,18 +79,18 @@ public final class KeyRepair {
     String refusal = null;
     if (dryRun || !change.getAsBoolean()) {
       Optional<String> why =
-          keys.find(key).map(obstacle).orElseGet(() -> Optional.of(absent.apply(key)));
+          keys.find(key).map(obstacle).orElseGet(() -> Optional.of(absentKeyRefusal.apply(key)));
       refusal =
           why.orElse(
               dryRun ? null : "Key %s has changed meanwhile: look at it again".formatted(key));
     }
     if (refusal == null) {
-      operator.log("key %s of %s is %s".formatted(key, where, effect));
+      operator.log("key %s of %s is %s".formatted(key, groupDescription, effect));
     }
     return new Outcome(key, effect, refusal);
   }
 
-  private static Optional<String> obstacle(String key, String id, StoredKey found) {
+  private static Optional<String> findRefusalReason(String key, String id, StoredKey found) {
     if (!found.isParked()) {
       String state =
           found.running()

@@ -28,9 +28,9 @@ public final class OutboxRepair {
    * The most rows that one search reads. Confirmed messages that a relay has not deleted yet may
    * precede the refused one.
    */
-  private static final int SEARCHED = 1_000;
+  private static final int MAX_SEARCHED_ROWS = 1_000;
 
-  private static final long SEARCHED_BYTES = 16 << 20;
+  private static final long MAX_SEARCHED_BYTES = 16 << 20;
 
   /** The most sent messages that are compared with an inbox. */
   private static final int MAX_CANDIDATES = 100_000;
@@ -106,11 +106,11 @@ public final class OutboxRepair {
   /** The first messages of a parked key: up to 1,000, or about 16 MiB. */
   public Messages messages(Parked key) {
     List<Message> first =
-        outbox.parkedRows(key.token(), SEARCHED, SEARCHED_BYTES).stream()
+        outbox.parkedRows(key.token(), MAX_SEARCHED_ROWS, MAX_SEARCHED_BYTES).stream()
             .map(OutboxRow::message)
             .toList();
     long bytes = first.stream().mapToLong(message -> message.body().length).sum();
-    return new Messages(first, first.size() < SEARCHED && bytes < SEARCHED_BYTES);
+    return new Messages(first, first.size() < MAX_SEARCHED_ROWS && bytes < MAX_SEARCHED_BYTES);
   }
 
   /**
@@ -170,7 +170,7 @@ public final class OutboxRepair {
    * @throws IllegalArgumentException if the outbox cannot find its messages
    */
   public Resent<Gap.KeyNumbers> resend(Gap gap, String source, Operator operator) {
-    OutboxLedger ledger = outboxes.sent(name, source);
+    OutboxLedger ledger = outboxes.sentLedger(name, source);
     Resent<Gap.KeyNumbers> result = (operator.dryRun() ? ledger.dryRun() : ledger).resend(gap);
     if (!result.resent().isEmpty()) {
       operator.log(
@@ -197,12 +197,14 @@ public final class OutboxRepair {
       throw new IllegalArgumentException(
           "Its source is %s, not %s".formatted(gap.source(), source));
     }
-    OutboxLedger kept = outboxes.sent(name, null);
+    OutboxLedger kept = outboxes.sentLedger(name, null);
     OutboxLedger ledger = operator.dryRun() ? kept.dryRun() : kept;
     List<String> sent = ledger.ids(gap.topic(), from, until, MAX_CANDIDATES + 1);
     Set<String> ids = new LinkedHashSet<>(sent);
-    for (int at = 0; at < sent.size() && sent.size() <= MAX_CANDIDATES; at += SEARCHED) {
-      processed.apply(sent.subList(at, Math.min(sent.size(), at + SEARCHED))).forEach(ids::remove);
+    for (int at = 0; at < sent.size() && sent.size() <= MAX_CANDIDATES; at += MAX_SEARCHED_ROWS) {
+      processed
+          .apply(sent.subList(at, Math.min(sent.size(), at + MAX_SEARCHED_ROWS)))
+          .forEach(ids::remove);
     }
     if (ids.size() > OutboxLedger.MOST_AT_ONCE) {
       throw new IllegalArgumentException(

@@ -34,5 +34,5 @@ public interface Outboxes {
   boolean isNumberedBy(String name, String token, @Nullable String source);
 
   /** The sent messages that an outbox keeps; an IllegalArgumentException if it cannot keep any. */
-  OutboxLedger sent(String name, @Nullable String source);
+  OutboxLedger sentLedger(String name, @Nullable String source);
 }

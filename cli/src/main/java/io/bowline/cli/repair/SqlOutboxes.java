@@ -42,7 +42,7 @@ public record SqlOutboxes(DataSource database) implements Outboxes {
   }
 
   @Override
-  public OutboxLedger sent(String name, @Nullable String source) {
+  public OutboxLedger sentLedger(String name, @Nullable String source) {
     return open(name, source).sent();
   }
 }

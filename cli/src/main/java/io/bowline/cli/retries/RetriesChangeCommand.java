@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 /** A command of {@code bowline retries} that changes keys, or says why it cannot. */
 abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
   /** The line about the JSON output in the help of each command that changes keys. */
-  static final String JSON =
+  static final String JSON_HELP =
       "JSON: topic, group, dryRun, complete, keys[] with key and refusal (null if it was changed).";
 
   @Mixin private final Change options = new Change();
@@ -25,16 +25,17 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
     super(terminal);
   }
 
-  KeyRepair repair(StoredKeys keys) {
-    return new KeyRepair(keys, topic, group, options.operator(), this::absent);
+  KeyRepair newKeyRepair(StoredKeys keys) {
+    return new KeyRepair(keys, topic, group, options.operator(), this::describeAbsentKey);
   }
 
   /** Prints a refusal, or else the effect unless the output is JSON. */
-  Outcome printed(Outcome outcome) {
+  Outcome printOutcome(Outcome outcome) {
     if (outcome.refusal() != null) {
-      output.remark(outcome.refusal());
+      output.printRemark(outcome.refusal());
     } else if (!output.isJson()) {
-      output.print("Key %s %s %s".formatted(outcome.key(), options.is(), outcome.effect()));
+      output.print(
+          "Key %s %s %s".formatted(outcome.key(), options.isOrWouldBe(), outcome.effect()));
     }
     return outcome;
   }
@@ -44,9 +45,9 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
    *
    * @param complete whether they cover all keys that were asked for
    */
-  int end(List<Outcome> outcomes, boolean complete) {
+  int reportOutcomes(List<Outcome> outcomes, boolean complete) {
     if (output.isJson()) {
-      output.document(
+      output.printJsonDocument(
           Output.fields(
               "topic",
               topic,
@@ -83,15 +84,15 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
     }
 
     String key() {
-      return escapes.read(key);
+      return escapes.unescape(key);
     }
 
     String id() {
-      return escapes.read(id);
+      return escapes.unescape(id);
     }
 
-    int end(Outcome outcome) {
-      return end(List.of(printed(outcome)), true);
+    int reportOutcome(Outcome outcome) {
+      return reportOutcomes(List.of(printOutcome(outcome)), true);
     }
   }
 }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** A command of {@code bowline retries}: on the stored keys of one topic. */
 abstract class RetriesCommand extends Subcommand.OnStore {
   /** The highest {@code --limit}, and the most keys that one command changes. */
-  static final int MOST = 10_000;
+  static final int MAX_LIMIT = 10_000;
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   String topic = "";
@@ -38,14 +38,14 @@ abstract class RetriesCommand extends Subcommand.OnStore {
     }
 
     /** Opens the stored keys of the group, and fails if the store does not know the group. */
-    StoredKeys keys() {
-      RetryStore retries = store.retries();
-      known(retries, List.of(group));
+    StoredKeys openStoredKeys() {
+      RetryStore retries = store.openRetryStore();
+      requireKnownGroups(retries, List.of(group));
       return retries.keys(topic, group);
     }
 
     /** Says that a key has nothing in the store. */
-    String absent(String key) {
+    String describeAbsentKey(String key) {
       return "Key %s has no stored message in group %s of %s".formatted(key, group, topic)
           + Escapes.HINT;
     }
@@ -56,7 +56,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
    *
    * @throws IllegalStateException if there is none, or one of those asked for is not among them
    */
-  List<String> known(RetryStore retries, List<String> asked) {
+  List<String> requireKnownGroups(RetryStore retries, List<String> asked) {
     List<String> known = retries.groups(topic).stream().sorted().toList();
     List<String> unknown = asked.stream().filter(group -> !known.contains(group)).toList();
     if (known.isEmpty() || !unknown.isEmpty()) {
@@ -67,56 +67,56 @@ abstract class RetriesCommand extends Subcommand.OnStore {
               : "The retry store knows no group %s of topic %s, only %s"
                   .formatted(String.join(", ", unknown), topic, String.join(", ", known));
       throw new IllegalStateException(
-          Output.harmless(
+          Output.escapeControls(
               seen + ". A group is known once it has received a message with this store"));
     }
     return known;
   }
 
   static void requireLimit(int limit) {
-    WrongUsage.requireWithin("--limit", limit, 1, MOST);
+    WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT);
   }
 
-  static String state(StoredKey key) {
+  static String formatState(StoredKey key) {
     return key.isParked() ? "PARKED" : key.running() ? "RUNNING" : "WAITING";
   }
 
   /** When a waiting key is tried next; null for the others. */
-  static @Nullable String due(StoredKey key) {
+  static @Nullable String formatDueTime(StoredKey key) {
     return key.due()
         .filter(at -> !key.running())
         .map(at -> at.truncatedTo(ChronoUnit.SECONDS).toString())
         .orElse(null);
   }
 
-  Table table(List<StoredKey> keys) {
+  Table toTable(List<StoredKey> keys) {
     Table table =
         new Table("STATE", "KEY", "MESSAGES", "FIRST", "ATTEMPTS", "SINCE", "DUE", "REASON");
     for (StoredKey key : keys) {
-      String due = due(key);
-      table.row(
-          state(key),
+      String due = formatDueTime(key);
+      table.addRow(
+          formatState(key),
           key.key(),
           key.messages(),
           key.messageId(),
           key.attempts(),
           key.since().truncatedTo(ChronoUnit.SECONDS),
           due == null ? "-" : due,
-          String.valueOf(output.failure(key.reason())));
+          String.valueOf(output.hideSecrets(key.reason())));
     }
     return table;
   }
 
   Map<String, @Nullable Object> json(StoredKey key) {
     return Output.fields(
-        "state", state(key),
+        "state", formatState(key),
         "key", key.key().orElse(null),
         "lane", key.lane(),
         "messages", key.messages(),
         "messageId", key.messageId(),
         "attempts", key.attempts(),
         "since", key.since().toString(),
-        "due", due(key),
-        "reason", output.failure(key.reason()));
+        "due", formatDueTime(key),
+        "reason", output.hideSecrets(key.reason()));
   }
 }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
           + " and no",
       "other group sees it. Exit status 1 if the key is not parked, or its first message has"
           + " another id.",
-      RetriesChangeCommand.JSON,
+      RetriesChangeCommand.JSON_HELP,
       "",
       "  bowline retries edit jdbc:postgresql://db/beans beans.deduct bean-service \\",
       "      --key=user-7 --id=019a… --file corrected.json"
@@ -40,7 +40,7 @@ public final class RetriesEditCommand extends RetriesChangeCommand.OnMessage {
 
   @Override
   public Integer call() {
-    KeyRepair repair = repair(keys());
-    return end(repair.edit(key(), id(), input.replacement(file)));
+    KeyRepair repair = newKeyRepair(openStoredKeys());
+    return reportOutcome(repair.edit(key(), id(), input.readReplacement(file)));
   }
 }

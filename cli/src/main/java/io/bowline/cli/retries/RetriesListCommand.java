@@ -32,16 +32,16 @@ import picocli.CommandLine.Option;
     })
 public final class RetriesListCommand extends RetriesCommand.OnGroup {
   @Option(names = "--parked", description = "Only the parked keys.")
-  private boolean parked;
+  private boolean onlyParked;
 
   @Option(names = "--waiting", description = "Only the keys that are not parked.")
-  private boolean waiting;
+  private boolean onlyWaiting;
 
   @Option(
       names = "--limit",
       paramLabel = "N",
       defaultValue = "100",
-      description = "Lists up to N keys, ${DEFAULT-VALUE} by default, at most " + MOST + ".")
+      description = "Lists up to N keys, ${DEFAULT-VALUE} by default, at most " + MAX_LIMIT + ".")
   private int limit;
 
   public RetriesListCommand(Terminal terminal) {
@@ -51,17 +51,17 @@ public final class RetriesListCommand extends RetriesCommand.OnGroup {
   @Override
   public Integer call() {
     requireLimit(limit);
-    if (parked && waiting) {
+    if (onlyParked && onlyWaiting) {
       throw new WrongUsage("--parked and --waiting exclude each other: omit both to list all keys");
     }
-    StoredKeys keys = keys();
-    List<StoredKey> found = new ArrayList<>(waiting ? List.of() : keys.parked(limit + 1));
-    if (!parked && found.size() <= limit) {
+    StoredKeys keys = openStoredKeys();
+    List<StoredKey> found = new ArrayList<>(onlyWaiting ? List.of() : keys.parked(limit + 1));
+    if (!onlyParked && found.size() <= limit) {
       found.addAll(keys.waiting(limit + 1 - found.size()));
     }
     boolean complete = found.size() <= limit;
     List<StoredKey> listed = complete ? found : found.subList(0, limit);
-    output.result(
+    output.printResult(
         Output.fields(
             "topic",
             topic,
@@ -71,15 +71,15 @@ public final class RetriesListCommand extends RetriesCommand.OnGroup {
             complete,
             "keys",
             listed.stream().map(this::json).toList()),
-        () -> print(listed, complete));
+        () -> printKeys(listed, complete));
     return Exit.of(listed.stream().noneMatch(StoredKey::isParked));
   }
 
-  private void print(List<StoredKey> listed, boolean complete) {
+  private void printKeys(List<StoredKey> listed, boolean complete) {
     if (!listed.isEmpty()) {
-      output.print(table(listed));
+      output.print(toTable(listed));
     }
-    String kind = parked ? "parked key" : waiting ? "waiting key" : "key";
+    String kind = onlyParked ? "parked key" : onlyWaiting ? "waiting key" : "key";
     output.print(
         (complete
                 ? "%s"

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
       "Exit status 1 if a key has no stored message, if a member is handling it, or if more keys"
           + " are",
       "parked than one run retries.",
-      RetriesChangeCommand.JSON,
+      RetriesChangeCommand.JSON_HELP,
       "",
       "  bowline retries retry jdbc:postgresql://db/beans beans.deduct bean-service --key=user-7",
       "  bowline retries retry jdbc:postgresql://db/beans beans.deduct bean-service --all --dry-run"
@@ -37,7 +37,7 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "With --all: the N oldest keys; " + MOST + " by default, and at most.")
+      description = "With --all: the N oldest keys; " + MAX_LIMIT + " by default, and at most.")
   private @Nullable Integer limit;
 
   @Mixin private final Escapes escapes = new Escapes();
@@ -67,26 +67,31 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
     if (escapes.isWanted() && choice.all) {
       throw new WrongUsage("--escaped needs --key");
     }
-    int most = limit == null ? MOST : limit;
+    int most = limit == null ? MAX_LIMIT : limit;
     requireLimit(most);
-    StoredKeys keys = keys();
+    StoredKeys keys = openStoredKeys();
     if (!choice.all) {
-      return end(retry(keys, choice.keys.stream().map(escapes::read).toList()), true);
+      return reportOutcomes(
+          retryKeys(keys, choice.keys.stream().map(escapes::unescape).toList()), true);
     }
     List<StoredKey> parked = keys.parked(most + 1);
     List<Outcome> outcomes =
-        retry(keys, parked.stream().limit(most).flatMap(one -> one.key().stream()).toList());
+        retryKeys(keys, parked.stream().limit(most).flatMap(one -> one.key().stream()).toList());
     if (parked.size() > most) {
-      output.remark(
+      output.printRemark(
           "More than %s parked: repeat the command for the others"
               .formatted(Plural.of(most, "key was", "keys were")));
     } else if (parked.isEmpty()) {
-      output.remark("No key is parked. A waiting key is retried by its --key");
+      output.printRemark("No key is parked. A waiting key is retried by its --key");
     }
-    return end(outcomes, parked.size() <= most);
+    return reportOutcomes(outcomes, parked.size() <= most);
   }
 
-  private List<Outcome> retry(StoredKeys keys, List<String> names) {
-    return names.stream().distinct().map(repair(keys)::retry).map(this::printed).toList();
+  private List<Outcome> retryKeys(StoredKeys keys, List<String> names) {
+    return names.stream()
+        .distinct()
+        .map(newKeyRepair(keys)::retry)
+        .map(this::printOutcome)
+        .toList();
   }
 }

@@ -47,17 +47,21 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
       names = "--limit",
       paramLabel = "N",
       defaultValue = "10",
-      description = "Shows up to N messages, ${DEFAULT-VALUE} by default, at most " + MOST + ".")
+      description =
+          "Shows up to N messages, ${DEFAULT-VALUE} by default, at most " + MAX_LIMIT + ".")
   private int limit;
 
   @Option(names = "--bodies", description = "Also shows headers and bodies.")
-  private boolean bodies;
+  private boolean showBodies;
 
   @Option(
       names = "--bytes",
       paramLabel = "N",
-      description = "With --bodies: up to N bytes of each, " + MessageView.BYTES + " by default.")
-  private @Nullable Integer bytes;
+      description =
+          "With --bodies: up to N bytes of each, "
+              + MessageView.DEFAULT_BODY_BYTES
+              + " by default.")
+  private @Nullable Integer maxBodyBytes;
 
   public RetriesShowCommand(Terminal terminal) {
     super(terminal);
@@ -66,20 +70,20 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
   @Override
   public Integer call() {
     requireLimit(limit);
-    if (bytes != null && (!bodies || bytes < 0)) {
+    if (maxBodyBytes != null && (!showBodies || maxBodyBytes < 0)) {
       throw new WrongUsage("--bytes needs --bodies, and must not be negative");
     }
-    String key = escapes.read(typedKey);
-    StoredKeys keys = keys();
+    String key = escapes.unescape(typedKey);
+    StoredKeys keys = openStoredKeys();
     Optional<StoredKey> state = keys.find(key);
     List<StoredMessage> found = keys.messages(key, limit + 1);
     if (state.isEmpty() || found.isEmpty()) {
-      throw new IllegalStateException(Output.harmless(absent(key)));
+      throw new IllegalStateException(Output.escapeControls(describeAbsentKey(key)));
     }
     boolean complete = found.size() <= limit;
     List<StoredMessage> shown = complete ? found : found.subList(0, limit);
     if (output.isJson()) {
-      output.document(
+      output.printJsonDocument(
           Output.fields(
               "topic",
               topic,
@@ -90,19 +94,19 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
               "complete",
               complete,
               "messages",
-              shown.stream().map(this::fields).toList()));
+              shown.stream().map(this::toJson).toList()));
     } else {
-      output.print(table(List.of(state.get())));
+      output.print(toTable(List.of(state.get())));
       output.print("");
-      print(shown, complete);
+      printMessages(shown, complete);
     }
     return Exit.FINE;
   }
 
-  private void print(List<StoredMessage> shown, boolean complete) {
+  private void printMessages(List<StoredMessage> shown, boolean complete) {
     Table table = new Table("ID", "STORED", "ATTEMPTS", "BYTES", "CHANGE");
     for (StoredMessage one : shown) {
-      table.row(
+      table.addRow(
           one.content().id(),
           one.storedAt().truncatedTo(ChronoUnit.SECONDS),
           one.content().attempts(),
@@ -113,21 +117,23 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
     output.print(
         (complete ? "%s" : "Only the first %s: --limit shows more")
             .formatted(Plural.of(shown.size(), "message")));
-    for (StoredMessage one : bodies ? shown : List.<StoredMessage>of()) {
-      output.verbatim("\n" + view(one.message()).page());
-      replacement(one).ifPresent(edited -> output.verbatim("edited " + edited.body()));
+    for (StoredMessage one : showBodies ? shown : List.<StoredMessage>of()) {
+      output.printVerbatim("\n" + toView(one.message()).formatPage());
+      editedView(one).ifPresent(edited -> output.printVerbatim("edited " + edited.formatBody()));
     }
   }
 
-  private MessageView view(Received message) {
-    return new MessageView(message, bytes == null ? Integer.parseInt(MessageView.BYTES) : bytes);
+  private MessageView toView(Received message) {
+    return new MessageView(
+        message,
+        maxBodyBytes == null ? Integer.parseInt(MessageView.DEFAULT_BODY_BYTES) : maxBodyBytes);
   }
 
-  private Optional<MessageView> replacement(StoredMessage one) {
-    return one.editedBody().map(body -> view(one.message().withBody(body)));
+  private Optional<MessageView> editedView(StoredMessage one) {
+    return one.editedBody().map(body -> toView(one.message().withBody(body)));
   }
 
-  private Map<String, @Nullable Object> fields(StoredMessage one) {
+  private Map<String, @Nullable Object> toJson(StoredMessage one) {
     Map<String, @Nullable Object> fields =
         Output.fields(
             "id", one.content().id(),
@@ -136,9 +142,9 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
             "bytes", one.content().body().length,
             "skipped", one.skipped(),
             "edited", one.editedBody().isPresent());
-    if (bodies) {
-      fields.put("original", view(one.message()));
-      replacement(one).ifPresent(edited -> fields.put("replacement", edited));
+    if (showBodies) {
+      fields.put("original", toView(one.message()));
+      editedView(one).ifPresent(edited -> fields.put("replacement", edited));
     }
     return fields;
   }

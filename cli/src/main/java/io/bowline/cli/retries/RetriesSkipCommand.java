@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
       "A member sends it to the dead letters, with its original body. Exit status 1 if the key is"
           + " not",
       "parked, or its first message has another id.",
-      RetriesChangeCommand.JSON,
+      RetriesChangeCommand.JSON_HELP,
       "",
       "  bowline retries skip jdbc:postgresql://db/beans beans.deduct bean-service \\",
       "      --key=user-7 --id=019a…"
@@ -25,6 +25,6 @@ public final class RetriesSkipCommand extends RetriesChangeCommand.OnMessage {
 
   @Override
   public Integer call() {
-    return end(repair(keys()).skip(key(), id()));
+    return reportOutcome(newKeyRepair(openStoredKeys()).skip(key(), id()));
   }
 }

@@ -39,27 +39,27 @@ public final class RetriesSummaryCommand extends RetriesCommand {
 
   @Override
   public Integer call() {
-    RetryStore retries = store.retries();
-    List<String> known = known(retries, groups);
+    RetryStore retries = store.openRetryStore();
+    List<String> known = requireKnownGroups(retries, groups);
     Map<String, Summary> all = new LinkedHashMap<>();
     for (String group : groups.isEmpty() ? known : groups) {
       all.put(group, retries.keys(topic, group).summary());
     }
-    output.result(
+    output.printResult(
         Output.fields(
             "topic",
             topic,
             "groups",
-            all.entrySet().stream().map(one -> fields(one.getKey(), one.getValue())).toList()),
-        () -> print(all));
+            all.entrySet().stream().map(one -> toJson(one.getKey(), one.getValue())).toList()),
+        () -> printSummaries(all));
     return Exit.of(all.values().stream().allMatch(one -> one.parked() == 0));
   }
 
-  private void print(Map<String, Summary> all) {
+  private void printSummaries(Map<String, Summary> all) {
     Table table = new Table("GROUP", "KEYS", "PARKED", "MESSAGES", "OLDEST", "OVERDUE");
     all.forEach(
         (group, one) ->
-            table.row(
+            table.addRow(
                 group,
                 one.keys(),
                 one.parked(),
@@ -69,7 +69,7 @@ public final class RetriesSummaryCommand extends RetriesCommand {
     output.print(table);
   }
 
-  private static Map<String, @Nullable Object> fields(String group, Summary one) {
+  private static Map<String, @Nullable Object> toJson(String group, Summary one) {
     return Output.fields(
         "group", group,
         "keys", one.keys(),

@@ -16,40 +16,41 @@ import picocli.CommandLine.Option;
 
 /** The options and the last steps of a command that removes rows which are no longer used. */
 final class Removal {
-  static final String JSON = "JSON: dryRun, tables[] with table, rows.";
+  static final String JSON_HELP = "JSON: dryRun, tables[] with table, rows.";
 
   @Option(
       names = "--idle",
       paramLabel = "SPAN",
       defaultValue = "15d",
       description = "Refuses if a row was written within this time, ${DEFAULT-VALUE} by default.")
-  private Duration idle = Duration.ZERO;
+  private Duration minIdleTime = Duration.ZERO;
 
   @Option(
       names = "--unused",
       description = "States that no running service uses these rows, where that cannot be checked.")
-  private boolean unused;
+  private boolean statedUnused;
 
   @Mixin private final Change change = new Change();
 
   boolean isStatedUnused() {
-    return unused;
+    return statedUnused;
   }
 
   /**
    * Removes rows, unless one of them is recent.
    *
-   * @param whose such as {@code outbox shop}
+   * @param owner such as {@code outbox shop}
    * @param now the database's time
    * @param delete deletes those that are older than its argument
    */
-  int run(Output output, String whose, List<Rows> found, Instant now, Consumer<Duration> delete) {
+  int removeIfIdle(
+      Output output, String owner, List<Rows> found, Instant now, Consumer<Duration> delete) {
     for (Rows rows : found) {
-      if (rows.newest().isAfter(now.minus(idle))) {
+      if (rows.newest().isAfter(now.minus(minIdleTime))) {
         throw new IllegalStateException(
             ("Nothing is removed: a row of %s in table %s was written at %s, within the last %s."
                     + " Wait, or shorten --idle if no message can arrive or be needed again")
-                .formatted(whose, rows.table(), rows.newest(), Spans.shown(idle)));
+                .formatted(owner, rows.table(), rows.newest(), Spans.shown(minIdleTime)));
       }
     }
     if (!found.isEmpty() && !change.isDryRun()) {
@@ -57,10 +58,10 @@ final class Removal {
           .operator()
           .log(
               "began to remove the rows of %s from %s"
-                  .formatted(whose, found.stream().map(Rows::table).toList()));
-      delete.accept(idle);
+                  .formatted(owner, found.stream().map(Rows::table).toList()));
+      delete.accept(minIdleTime);
     }
-    output.result(
+    output.printResult(
         Output.fields(
             "dryRun",
             change.isDryRun(),
@@ -68,13 +69,13 @@ final class Removal {
             found.stream()
                 .map(rows -> Output.fields("table", rows.table(), "rows", rows.count()))
                 .toList()),
-        () -> print(output, whose, found));
+        () -> printRemovedRows(output, owner, found));
     return Exit.of(!found.isEmpty());
   }
 
-  private void print(Output output, String whose, List<Rows> found) {
+  private void printRemovedRows(Output output, String owner, List<Rows> found) {
     if (found.isEmpty()) {
-      output.print("No row of " + whose + " is found: bowline tables list shows the names");
+      output.print("No row of " + owner + " is found: bowline tables list shows the names");
     }
     for (Rows rows : found) {
       output.print(
@@ -82,7 +83,7 @@ final class Removal {
               .formatted(
                   change.isDryRun() ? "Would remove" : "Removed",
                   Plural.of(rows.count(), "row", "rows"),
-                  whose,
+                  owner,
                   rows.table()));
     }
   }

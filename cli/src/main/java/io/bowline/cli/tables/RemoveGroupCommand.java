@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
       "running group no longer uses, give --table and --unused. If the broker cannot report",
       "consumers, as RocketMQ cannot, give --unused. Exit status 1 if it is refused or finds no"
           + " row.",
-      Removal.JSON,
+      Removal.JSON_HELP,
       "",
       "  bowline tables remove-group kafka://localhost:9092 beans.deduct old-service \\",
       "      --store jdbc:postgresql://db/beans --store-user me --dry-run"
@@ -48,7 +48,7 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
       names = "--table",
       paramLabel = "TABLE",
       description = "Only this table, such as bowline_dedupe; may be repeated.")
-  private Set<String> named = new LinkedHashSet<>();
+  private Set<String> selectedTables = new LinkedHashSet<>();
 
   @Mixin private final StoreOptions stores = new StoreOptions();
   @Mixin private final Removal removal = new Removal();
@@ -66,27 +66,27 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
     if (logins.size() != 1) {
       throw new WrongUsage("Give one --store, with the jdbc: address of the group's database");
     }
-    if (!StoreTables.ofGroups().containsAll(named)) {
-      throw new WrongUsage("--table is one of " + String.join(", ", StoreTables.ofGroups()));
+    if (!StoreTables.groupTableNames().containsAll(selectedTables)) {
+      throw new WrongUsage("--table is one of " + String.join(", ", StoreTables.groupTableNames()));
     }
     StoreTables tables = new StoreTables(logins.get(0).database("tables"));
     String whose = "group " + group + " of " + topic;
     refuseIfRunning(whose);
     List<Rows> found =
-        StoreTables.ofGroups().stream()
-            .filter(table -> named.isEmpty() || named.contains(table))
-            .flatMap(table -> tables.ofGroup(table, topic, group).stream())
+        StoreTables.groupTableNames().stream()
+            .filter(table -> selectedTables.isEmpty() || selectedTables.contains(table))
+            .flatMap(table -> tables.summarizeGroup(table, topic, group).stream())
             .toList();
-    Instant now = tables.now();
+    Instant now = tables.readDatabaseTime();
     int status =
-        removal.run(
+        removal.removeIfIdle(
             output,
             whose,
             found,
             now,
-            idle -> found.forEach(rows -> tables.remove(rows, now.minus(idle))));
-    if (named.isEmpty()) {
-      output.remark("What the group has in a retry store and gap store is not removed");
+            idle -> found.forEach(rows -> tables.deleteUpTo(rows, now.minus(idle))));
+    if (selectedTables.isEmpty()) {
+      output.printRemark("What the group has in a retry store and gap store is not removed");
     }
     return status;
   }
@@ -98,7 +98,7 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
           "Nothing is removed: whether %s has a consumer is unknown (%s). If it has none, add --unused"
               .formatted(whose, running.why()));
     }
-    if (running.value().orElse(false) && (named.isEmpty() || !removal.isStatedUnused())) {
+    if (running.value().orElse(false) && (selectedTables.isEmpty() || !removal.isStatedUnused())) {
       throw new IllegalStateException(
           ("Nothing is removed: %s has a running consumer. If it no longer uses one of its stores,"
                   + " name that by --table, and add --unused")

@@ -21,13 +21,13 @@ import picocli.CommandLine.Parameters;
       "",
       "Afterwards they cannot be resent. Messages that wait are not touched. While a relay of the",
       "outbox runs, give --unused. Exit status 1 if it is refused or finds no row.",
-      Removal.JSON,
+      Removal.JSON_HELP,
       "",
       "  bowline tables remove-sent jdbc:postgresql://db/trades --store-user me trades --dry-run"
     })
 public final class RemoveSentCommand extends Subcommand.OnStore {
   @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
-  private String name = "";
+  private String outboxName = "";
 
   @Mixin private final Removal removal = new Removal();
 
@@ -38,19 +38,19 @@ public final class RemoveSentCommand extends Subcommand.OnStore {
   @Override
   public Integer call() {
     DataSource database = store.database("kept sent messages");
-    JdbcOutbox outbox = WrongUsage.checked(() -> JdbcOutbox.in(database, name));
+    JdbcOutbox outbox = WrongUsage.wrapIllegalArgument(() -> JdbcOutbox.in(database, outboxName));
     StoreTables tables = new StoreTables(database);
-    List<Rows> kept = tables.sent(name);
-    if (!kept.isEmpty() && !removal.isStatedUnused() && tables.hasRelay(name)) {
+    List<Rows> kept = tables.summarizeSent(outboxName);
+    if (!kept.isEmpty() && !removal.isStatedUnused() && tables.hasRunningRelay(outboxName)) {
       throw new IllegalStateException(
           "Nothing is removed: outbox %s has a running relay. If that has no keepSent, add --unused"
-              .formatted(name));
+              .formatted(outboxName));
     }
-    return removal.run(
+    return removal.removeIfIdle(
         output,
-        "outbox " + name,
+        "outbox " + outboxName,
         kept,
-        tables.now(),
+        tables.readDatabaseTime(),
         idle -> outbox.keepSent(idle).sent().purge(idle));
   }
 }

@@ -36,14 +36,14 @@ public final class TablesListCommand extends Subcommand.OnStore {
 
   @Override
   public Integer call() {
-    List<Size> sizes = new StoreTables(store.database("tables")).sizes();
-    output.result(
-        Output.fields("tables", sizes.stream().map(TablesListCommand::json).toList()),
-        () -> print(sizes));
+    List<Size> sizes = new StoreTables(store.database("tables")).measureSizes();
+    output.printResult(
+        Output.fields("tables", sizes.stream().map(TablesListCommand::toJson).toList()),
+        () -> printSizes(sizes));
     return Exit.of(!sizes.isEmpty());
   }
 
-  private void print(List<Size> sizes) {
+  private void printSizes(List<Size> sizes) {
     if (sizes.isEmpty()) {
       output.print("This account can read no table of Bowline here: check database and schema");
       return;
@@ -52,10 +52,10 @@ public final class TablesListCommand extends Subcommand.OnStore {
     for (Size size : sizes) {
       String bytes = String.format(Locale.ROOT, "%.1f MB", size.bytes() / 1e6);
       if (size.rows().isEmpty()) {
-        table.row(size.table(), bytes, "-", "-", 0, "-", "-");
+        table.addRow(size.table(), bytes, "-", "-", 0, "-", "-");
       }
       for (Rows rows : size.rows()) {
-        table.row(
+        table.addRow(
             size.table(),
             bytes,
             rows.owner().isEmpty() ? "-" : rows.owner(),
@@ -69,17 +69,17 @@ public final class TablesListCommand extends Subcommand.OnStore {
     output.print(table);
   }
 
-  private static Map<String, @Nullable Object> json(Size size) {
+  private static Map<String, @Nullable Object> toJson(Size size) {
     return Output.fields(
         "table",
         size.table(),
         "bytes",
         size.bytes(),
         "owners",
-        size.rows().stream().map(TablesListCommand::json).toList());
+        size.rows().stream().map(TablesListCommand::toJson).toList());
   }
 
-  private static Map<String, @Nullable Object> json(Rows rows) {
+  private static Map<String, @Nullable Object> toJson(Rows rows) {
     return Output.fields(
         "owner",
         rows.owner().isEmpty() ? null : rows.owner(),

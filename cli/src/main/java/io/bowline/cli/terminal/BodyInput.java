@@ -15,7 +15,7 @@ public final class BodyInput {
   /**
    * A body may be as large as the heap divided by this number, since reading and sending copy it.
    */
-  private static final int COPIES = 6;
+  private static final int BODY_COPIES_IN_HEAP = 6;
 
   private final Terminal terminal;
 
@@ -24,7 +24,7 @@ public final class BodyInput {
   }
 
   /** Reads a body that replaces another. A failed step of a pipe must not make that empty. */
-  public byte[] replacement(@Nullable Path file) {
+  public byte[] readReplacement(@Nullable Path file) {
     byte[] body = read(file, MAX_MIB, "check the file");
     if (body.length == 0 && file == null) {
       throw new WrongUsage("Standard input is empty. For an empty body, give an empty --file");
@@ -42,7 +42,8 @@ public final class BodyInput {
       terminal.err().println("Enter the body, and end it with Ctrl-D");
     }
     try (InputStream in = file == null ? terminal.in() : Files.newInputStream(file)) {
-      int fitting = (int) Math.min(maxMib, (Runtime.getRuntime().maxMemory() >> 20) / COPIES);
+      int fitting =
+          (int) Math.min(maxMib, (Runtime.getRuntime().maxMemory() >> 20) / BODY_COPIES_IN_HEAP);
       byte[] body = in.readNBytes(fitting << 20);
       if (body.length == fitting << 20 && in.read() >= 0) {
         throw new WrongUsage(

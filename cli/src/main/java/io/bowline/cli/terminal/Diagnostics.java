@@ -34,7 +34,7 @@ final class Diagnostics extends OutputStream {
   @Override
   public synchronized void write(int next) {
     if (next == '\n') {
-      target.print(secrets.hiddenIn(line.toString(UTF_8)) + '\n');
+      target.print(secrets.hideIn(line.toString(UTF_8)) + '\n');
       target.flush();
       line.reset();
     } else if (line.size() < MAX_LINE_BYTES) {

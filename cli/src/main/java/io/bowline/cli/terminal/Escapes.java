@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 
-/** Reads the escapes of {@link Output#harmless} in arguments, if the user asks for that. */
+/** Reads the escapes of {@link Output#escapeControls} in arguments, if the user asks for that. */
 public final class Escapes {
   /** The hint that is appended to the error for an unknown key. */
   public static final String HINT =
@@ -17,18 +17,20 @@ public final class Escapes {
       names = "--escaped",
       description =
           "Reads \\xNN in keys and ids as that character, as list prints it; \\x5c is a backslash.")
-  private boolean wanted;
+  private boolean enabled;
 
   public boolean isWanted() {
-    return wanted;
+    return enabled;
   }
 
   /** The text that an argument stands for. */
-  public String read(String typed) {
-    return wanted ? ESCAPE.matcher(typed).replaceAll(one -> character(one.group(1))) : typed;
+  public String unescape(String typed) {
+    return enabled
+        ? ESCAPE.matcher(typed).replaceAll(one -> hexToReplacement(one.group(1)))
+        : typed;
   }
 
-  private static String character(String hex) {
+  private static String hexToReplacement(String hex) {
     return Matcher.quoteReplacement(Character.toString(Integer.parseInt(hex, 16)));
   }
 }

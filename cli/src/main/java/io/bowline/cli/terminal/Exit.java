@@ -41,10 +41,10 @@ public final class Exit {
         failure instanceof Unreachable
             || failure instanceof RedisStoreException
             || (failure instanceof TransportException broker && broker.verdict() != Verdict.REFUSED)
-            || (failure instanceof JdbcStoreException && isOfConnection(failure.getCause()))
-            || isOfMongoConnection(
+            || (failure instanceof JdbcStoreException && isSqlConnectionFailure(failure.getCause()))
+            || isMongoConnectionFailure(
                 failure instanceof MongoStoreException ? failure.getCause() : failure)
-            || (failure instanceof SQLException && isOfConnection(failure));
+            || (failure instanceof SQLException && isSqlConnectionFailure(failure));
     return away ? UNREACHABLE : FINDINGS;
   }
 
@@ -52,7 +52,7 @@ public final class Exit {
    * Whether a failure concerns the connection to MongoDB. The client's own failures include
    * timeouts and a refused login.
    */
-  private static boolean isOfMongoConnection(@Nullable Throwable failure) {
+  private static boolean isMongoConnectionFailure(@Nullable Throwable failure) {
     return failure instanceof MongoClientException
         || failure instanceof MongoSocketException
         || failure instanceof MongoNotPrimaryException
@@ -60,7 +60,7 @@ public final class Exit {
   }
 
   /** Classes of SQL states: 08 is a connection failure, 28 a refused login. */
-  private static boolean isOfConnection(@Nullable Throwable failure) {
+  private static boolean isSqlConnectionFailure(@Nullable Throwable failure) {
     String state = failure instanceof SQLException sql ? sql.getSQLState() : null;
     return state == null || state.startsWith("08") || state.startsWith("28");
   }

@@ -24,12 +24,12 @@ public final class Failures implements IExecutionExceptionHandler, IParameterExc
   @Override
   public int handleParseException(ParameterException wrong, String[] args) {
     if (wrong.getCause() != null) {
-      trace(wrong);
+      logStackTrace(wrong);
     }
     CommandLine command = wrong.getCommandLine();
     PrintWriter err = command.getErr();
-    print(command, String.valueOf(wrong.getMessage()).replaceFirst("^Error: ", ""));
-    Optional<String> meant = withSwappedLetters(wrong);
+    printError(command, String.valueOf(wrong.getMessage()).replaceFirst("^Error: ", ""));
+    Optional<String> meant = findCommandWithSameLetters(wrong);
     if (meant.isPresent()) {
       err.println(
           "Did you mean: " + command.getCommandSpec().qualifiedName() + " " + meant.get() + "?");
@@ -46,7 +46,7 @@ public final class Failures implements IExecutionExceptionHandler, IParameterExc
    * Finds the command whose letters were typed in another order. Picocli's suggestions compare
    * pairs of letters, of which such a short word may have none left.
    */
-  private static Optional<String> withSwappedLetters(ParameterException wrong) {
+  private static Optional<String> findCommandWithSameLetters(ParameterException wrong) {
     if (!(wrong instanceof UnmatchedArgumentException unmatched)
         || unmatched.getUnmatched().isEmpty()) {
       return Optional.empty();
@@ -64,13 +64,13 @@ public final class Failures implements IExecutionExceptionHandler, IParameterExc
           new ParameterException(command, failure.getMessage(), failure.getCause());
       return handleParseException(wrong, new String[0]);
     }
-    trace(failure);
-    print(command, failure.getMessage() == null ? failure.toString() : failure.getMessage());
+    logStackTrace(failure);
+    printError(command, failure.getMessage() == null ? failure.toString() : failure.getMessage());
     return Exit.of(failure);
   }
 
   /** Logs the stack trace of a failure, which is printed only with {@code --verbose}. */
-  public static void trace(Exception failure) {
+  public static void logStackTrace(Exception failure) {
     LoggerFactory.getLogger(Failures.class).info("Details", failure);
   }
 
@@ -78,12 +78,12 @@ public final class Failures implements IExecutionExceptionHandler, IParameterExc
    * Prints an error. Its further lines are indented, so that quoted text cannot pass for other
    * output.
    */
-  private void print(CommandLine command, String message) {
+  private void printError(CommandLine command, String message) {
     String shown =
         secrets
-            .hiddenIn(message)
+            .hideIn(message)
             .lines()
-            .map(Output::harmless)
+            .map(Output::escapeControls)
             .collect(Collectors.joining("\n    "));
     String line = command.getCommandSpec().qualifiedName() + ": " + shown;
     command.getErr().println(command.getColorScheme().errorText(line));

@@ -24,7 +24,7 @@ public final class FindingView {
     }
   }
 
-  public static Map<String, @Nullable Object> json(Finding finding) {
+  public static Map<String, @Nullable Object> toJson(Finding finding) {
     return Output.fields(
         "check",
         finding.check().name(),

@@ -29,7 +29,7 @@ public final class Logs {
   }
 
   /** Adds INFO lines, the logs of clients and drivers, and stack traces. */
-  static void verbose() {
+  static void enableVerbose() {
     Logger.getLogger("").setLevel(Level.INFO);
     System.setProperty("bowline.log", "INFO");
     System.setProperty("bowline.trace", "%ex");

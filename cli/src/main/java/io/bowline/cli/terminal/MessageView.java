@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Formats a message, with its body as text if possible, otherwise as hexadecimal digits. */
 public final class MessageView {
   /** The default number of bytes shown of a body: 4,096. */
-  public static final String BYTES = "4096";
+  public static final String DEFAULT_BODY_BYTES = "4096";
 
   private final BodyText body;
   private final String id;
@@ -22,9 +22,9 @@ public final class MessageView {
   private final Map<String, String> headers;
 
   /** Where the message is, as fields of JSON and as lines of a page. */
-  private final Map<String, @Nullable Object> place = new LinkedHashMap<>();
+  private final Map<String, @Nullable Object> locationFields = new LinkedHashMap<>();
 
-  private final Map<String, String> placeLines = new LinkedHashMap<>();
+  private final Map<String, String> locationLines = new LinkedHashMap<>();
 
   public MessageView(Received message, int bytes) {
     this(
@@ -35,11 +35,11 @@ public final class MessageView {
         message.body(),
         bytes);
     Received.Origin origin = message.origin();
-    place.put("lane", origin.lane());
-    place.put("position", origin.position());
-    place.put("source", message.stamp().map(Stamp::source).orElse(null));
-    placeLines.put("lane", origin.lane() + ", position " + origin.position());
-    message.stamp().ifPresent(stamp -> placeLines.put("source", stamp.source()));
+    locationFields.put("lane", origin.lane());
+    locationFields.put("position", origin.position());
+    locationFields.put("source", message.stamp().map(Stamp::source).orElse(null));
+    locationLines.put("lane", origin.lane() + ", position " + origin.position());
+    message.stamp().ifPresent(stamp -> locationLines.put("source", stamp.source()));
   }
 
   /** A message that waits in an outbox. */
@@ -51,8 +51,8 @@ public final class MessageView {
         row.message().headers(),
         row.message().body(),
         bytes);
-    place.put("number", row.number() == 0 ? null : row.number());
-    placeLines.put("number", row.number() == 0 ? "-" : Long.toString(row.number()));
+    locationFields.put("number", row.number() == 0 ? null : row.number());
+    locationLines.put("number", row.number() == 0 ? "-" : Long.toString(row.number()));
   }
 
   private MessageView(
@@ -74,41 +74,44 @@ public final class MessageView {
    * Formats the key. Only a key that is a hyphen is quoted, since scripts read the key from these
    * lines.
    */
-  private String shownKey() {
+  private String formatKey() {
     return key == null || key.equals("-")
-        ? Table.key(Optional.ofNullable(key))
-        : Output.harmless(key);
+        ? Table.formatKey(Optional.ofNullable(key))
+        : Output.escapeControls(key);
   }
 
   /** One line with key and body. */
-  public String line() {
-    return shownKey() + "\t" + Output.harmless(body.shown()) + (body.isCut() ? "…" : "");
+  public String formatLine() {
+    return formatKey() + "\t" + Output.escapeControls(body.shown()) + (body.isCut() ? "…" : "");
   }
 
   /** Formats the whole message on several lines. */
-  public String page() {
+  public String formatPage() {
     StringBuilder page = new StringBuilder();
-    add(page, "id", id);
-    add(page, "key", shownKey());
-    add(page, "topic", topic);
-    placeLines.forEach((name, value) -> add(page, name, value));
-    headers.forEach((name, value) -> add(page, "header " + name, value));
-    return page + body();
+    appendField(page, "id", id);
+    appendField(page, "key", formatKey());
+    appendField(page, "topic", topic);
+    locationLines.forEach((name, value) -> appendField(page, name, value));
+    headers.forEach((name, value) -> appendField(page, "header " + name, value));
+    return page + formatBody();
   }
 
   /** The body under a heading. A lone carriage return is escaped, or it would hide its line. */
-  public String body() {
+  public String formatBody() {
     String lines = body.shown().replaceAll("\r(?!\n)", "\\\\x0d");
     return "body (%s)\n%s".formatted(body.description(), lines);
   }
 
-  private static void add(StringBuilder page, String name, String value) {
-    page.append(Output.harmless(name)).append(": ").append(Output.harmless(value)).append('\n');
+  private static void appendField(StringBuilder page, String name, String value) {
+    page.append(Output.escapeControls(name))
+        .append(": ")
+        .append(Output.escapeControls(value))
+        .append('\n');
   }
 
-  Map<String, @Nullable Object> json() {
+  Map<String, @Nullable Object> toJson() {
     Map<String, @Nullable Object> fields = Output.fields("id", id, "key", key, "topic", topic);
-    fields.putAll(place);
+    fields.putAll(locationFields);
     fields.put("headers", headers);
     fields.put("body", body.shown());
     fields.put("encoding", body.isText() ? "utf-8" : "hex");

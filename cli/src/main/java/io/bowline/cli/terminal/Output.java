@@ -17,7 +17,7 @@ public final class Output {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** Control characters that JSON allows in strings, and that a terminal may obey. */
-  private static final Pattern UNESCAPED = Pattern.compile("[\\x7f-\\x9f]");
+  private static final Pattern UNESCAPED_CONTROL_CHARS = Pattern.compile("[\\x7f-\\x9f]");
 
   /** Terminal codes of the colours. */
   public enum Colour {
@@ -44,7 +44,7 @@ public final class Output {
   @Option(names = "--verbose", description = "Also prints log lines and stack traces.")
   void verbose(boolean wanted) {
     if (wanted) {
-      Logs.verbose();
+      Logs.enableVerbose();
     }
   }
 
@@ -66,32 +66,32 @@ public final class Output {
   }
 
   /** Prints the only result: as JSON if that was asked for, otherwise by {@code text}. */
-  public void result(Map<String, ?> fields, Runnable text) {
+  public void printResult(Map<String, ?> fields, Runnable text) {
     if (json) {
-      document(fields);
+      printJsonDocument(fields);
     } else {
       text.run();
     }
   }
 
   /** Prints the only result as JSON. */
-  public void document(Map<String, ?> fields) {
-    verbatim(written(withoutSecrets(fields), true));
+  public void printJsonDocument(Map<String, ?> fields) {
+    printVerbatim(toJsonText(withoutSecrets(fields), true));
   }
 
   /** Prints one of several results. */
-  public void line(Map<String, ?> fields) {
-    verbatim(written(withoutSecrets(fields), false));
+  public void printJsonLine(Map<String, ?> fields) {
+    printVerbatim(toJsonText(withoutSecrets(fields), false));
   }
 
   /** A value as one line of JSON, for a document that is printed in parts. */
-  public String part(@Nullable Object value) {
-    return written(withoutSecrets(value), false);
+  public String toJsonLine(@Nullable Object value) {
+    return toJsonText(withoutSecrets(value), false);
   }
 
   /** Prints a message as it is, whatever it contains: as the only result, or as one of several. */
-  public void message(MessageView message, boolean only) {
-    verbatim(written(message.json(), only));
+  public void printMessageJson(MessageView message, boolean only) {
+    printVerbatim(toJsonText(message.toJson(), only));
   }
 
   /**
@@ -100,7 +100,7 @@ public final class Output {
    */
   private @Nullable Object withoutSecrets(@Nullable Object value) {
     if (value instanceof MessageView message) {
-      return message.json();
+      return message.toJson();
     }
     if (value instanceof Map<?, ?> fields) {
       Map<Object, @Nullable Object> shown = new LinkedHashMap<>();
@@ -110,21 +110,21 @@ public final class Output {
     if (value instanceof Collection<?> values) {
       return values.stream().map(this::withoutSecrets).toList();
     }
-    return value instanceof String text ? terminal.secrets().hiddenInAddresses(text) : value;
+    return value instanceof String text ? terminal.secrets().hideInAddresses(text) : value;
   }
 
   /** The text of a failure, for a field of a result. */
-  public @Nullable String failure(@Nullable String text) {
-    return text == null ? null : terminal.secrets().hiddenIn(text);
+  public @Nullable String hideSecrets(@Nullable String text) {
+    return text == null ? null : terminal.secrets().hideIn(text);
   }
 
-  private static String written(@Nullable Object fields, boolean pretty) {
+  private static String toJsonText(@Nullable Object fields, boolean pretty) {
     try {
       String text =
           pretty
               ? JSON.writerWithDefaultPrettyPrinter().writeValueAsString(fields)
               : JSON.writeValueAsString(fields);
-      return UNESCAPED
+      return UNESCAPED_CONTROL_CHARS
           .matcher(text)
           .replaceAll(c -> "\\\\u%04X".formatted((int) c.group().charAt(0)));
     } catch (JsonProcessingException impossible) {
@@ -134,12 +134,12 @@ public final class Output {
 
   /** Prints a result as one line of text, with control characters escaped. */
   public void print(String text) {
-    verbatim(shown(text));
+    printVerbatim(maskAndEscape(text));
   }
 
   /** Prints a line in a colour, if the output is a terminal. */
   public void print(Colour colour, String text) {
-    verbatim(coloured(colour, shown(text)));
+    printVerbatim(withColour(colour, maskAndEscape(text)));
   }
 
   public void print(Table table) {
@@ -148,16 +148,16 @@ public final class Output {
 
   /** Prints lines in which the caller has escaped all text of users. */
   public void printEscaped(String lines) {
-    verbatim(terminal.secrets().hiddenInAddresses(lines));
+    printVerbatim(terminal.secrets().hideInAddresses(lines));
   }
 
   /** Prints a line whose first word is in a colour, if the output is a terminal. */
   public void printStatus(Colour colour, String text) {
-    verbatim(shown(text).replaceFirst("\\S+", coloured(colour, "$0")));
+    printVerbatim(maskAndEscape(text).replaceFirst("\\S+", withColour(colour, "$0")));
   }
 
-  private String shown(String text) {
-    return harmless(terminal.secrets().hiddenInAddresses(text));
+  private String maskAndEscape(String text) {
+    return escapeControls(terminal.secrets().hideInAddresses(text));
   }
 
   /** Whether output was lost, as in a closed pipe. A command without an end must stop then. */
@@ -166,28 +166,30 @@ public final class Output {
   }
 
   /** Prints the text of a message as it is, whatever it contains. */
-  public void verbatim(String text) {
+  public void printVerbatim(String text) {
     terminal.out().println(text);
     terminal.out().flush();
   }
 
   /** Prints a remark that is not part of the result. */
-  public void remark(String text) {
-    terminal.err().println(harmless(terminal.secrets().hiddenIn(text)));
+  public void printRemark(String text) {
+    terminal.err().println(escapeControls(terminal.secrets().hideIn(text)));
     terminal.err().flush();
   }
 
   /** Prints what a result does not cover. */
-  public void notChecked(List<Unchecked> all) {
-    all.forEach(one -> remark("NOT CHECKED: " + one));
+  public void printUnchecked(List<Unchecked> all) {
+    all.forEach(one -> printRemark("NOT CHECKED: " + one));
   }
 
   /** The field {@code unchecked} of a result. */
-  public List<Map<String, @Nullable Object>> unchecked(List<Unchecked> all) {
-    return all.stream().map(one -> fields("what", one.what(), "why", failure(one.why()))).toList();
+  public List<Map<String, @Nullable Object>> uncheckedToJson(List<Unchecked> all) {
+    return all.stream()
+        .map(one -> fields("what", one.what(), "why", hideSecrets(one.why())))
+        .toList();
   }
 
-  private String coloured(Colour colour, String text) {
+  private String withColour(Colour colour, String text) {
     return isLive() ? "\u001b[" + colour.code + "m" + text + "\u001b[0m" : text;
   }
 
@@ -201,12 +203,12 @@ public final class Output {
   }
 
   /** Quotes a word of a suggested command for a POSIX shell, if it needs that. */
-  public static String quoted(String word) {
+  public static String quoteForShell(String word) {
     return word.matches("[\\w.:/+,=-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   /** Escapes text of other programs, so that it cannot control the terminal. */
-  public static String harmless(String text) {
-    return UserText.escaped(text);
+  public static String escapeControls(String text) {
+    return UserText.escape(text);
   }
 }

@@ -9,17 +9,17 @@ import java.util.Locale;
  * Confined to one thread.
  */
 public final class ProgressLine implements AutoCloseable {
-  private static final long REDRAW_NANOS = Duration.ofMillis(200).toNanos();
-  private static final String ERASE = "\u001b[K";
+  private static final long REDRAW_INTERVAL_NANOS = Duration.ofMillis(200).toNanos();
+  private static final String ANSI_ERASE_LINE = "\u001b[K";
 
   private final Terminal terminal;
-  private final boolean live;
-  private long drawnAt = System.nanoTime() - REDRAW_NANOS;
+  private final boolean canRedraw;
+  private long drawnAtNanos = System.nanoTime() - REDRAW_INTERVAL_NANOS;
   private boolean visible;
 
   public ProgressLine(Terminal terminal, Output output) {
     this.terminal = terminal;
-    this.live = output.isLive();
+    this.canRedraw = output.isLive();
   }
 
   /**
@@ -29,11 +29,11 @@ public final class ProgressLine implements AutoCloseable {
    * @param total 0 if it is not known
    */
   public void show(String step, long done, long total) {
-    if (live && System.nanoTime() - drawnAt >= REDRAW_NANOS) {
-      drawnAt = System.nanoTime();
+    if (canRedraw && System.nanoTime() - drawnAtNanos >= REDRAW_INTERVAL_NANOS) {
+      drawnAtNanos = System.nanoTime();
       visible = true;
       String of = total < Math.max(1, done) ? "" : String.format(Locale.ROOT, " of %,d", total);
-      write(String.format(Locale.ROOT, "%s%s %,d%s\r", ERASE, step, done, of));
+      write(String.format(Locale.ROOT, "%s%s %,d%s\r", ANSI_ERASE_LINE, step, done, of));
     }
   }
 
@@ -41,7 +41,7 @@ public final class ProgressLine implements AutoCloseable {
   public void erase() {
     if (visible) {
       visible = false;
-      write(ERASE);
+      write(ANSI_ERASE_LINE);
     }
   }
 

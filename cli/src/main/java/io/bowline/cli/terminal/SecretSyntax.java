@@ -16,26 +16,28 @@ import java.util.regex.Pattern;
  * nothing needs to be well-formed, and in doubt a text counts as a secret.
  */
 final class SecretSyntax {
-  private static final String PASSWORD = "(?:pas+w[a-z]*\\d?|pass|passphrase|pwd|secret)";
+  private static final String PASSWORD_WORD = "(?:pas+w[a-z]*\\d?|pass|passphrase|pwd|secret)";
 
   /** The end of a name whose value is a secret. */
-  private static final String NAME =
-      "(?:" + PASSWORD + "|token|\\Bkey|\\.key|credentials?|user\\.info)";
+  private static final String SECRET_NAME_SUFFIX =
+      "(?:" + PASSWORD_WORD + "|token|\\Bkey|\\.key|credentials?|user\\.info)";
 
   /** A value ends at its closing quote, before the next setting, or with the text. */
-  private static final Pattern SETTING =
+  private static final Pattern SECRET_SETTING =
       Pattern.compile(
           "(?is)"
-              + NAME
+              + SECRET_NAME_SUFFIX
               + "\\s*[=:]\\s*(?:\"(.*?)(?<!\\\\)\"(?=[\\s;&]|$)|(.+?)(?=[&;][\\w.-]+=|$))");
 
-  private static final Pattern JAAS = Pattern.compile("(?is)jaas\\.config\\s*[=:]\\s*(.+)");
+  private static final Pattern JAAS_CONFIG = Pattern.compile("(?is)jaas\\.config\\s*[=:]\\s*(.+)");
 
   /** Matches the password options of other programs: none of ours takes a password. */
-  private static final Pattern OPTION = Pattern.compile("(?i)-p|-a|--?[\\w.-]*" + PASSWORD);
+  private static final Pattern PASSWORD_OPTION =
+      Pattern.compile("(?i)-p|-a|--?[\\w.-]*" + PASSWORD_WORD);
 
-  private static final Pattern ATTACHED = Pattern.compile("(?s)-p(.+)");
-  private static final Pattern BARE_NAME = Pattern.compile("(?i)[\\w.-]*" + NAME + "=?");
+  private static final Pattern ATTACHED_PASSWORD_OPTION = Pattern.compile("(?s)-p(.+)");
+  private static final Pattern SECRET_NAME_WITHOUT_VALUE =
+      Pattern.compile("(?i)[\\w.-]*" + SECRET_NAME_SUFFIX + "=?");
 
   /**
    * Matches the scheme that precedes the user in an address, also with a missing slash or colon.
@@ -43,7 +45,7 @@ final class SecretSyntax {
   private static final Pattern SCHEME = Pattern.compile("^(?:[\\w:+=.-]*?(?::/+|//)|jdbc:\\w+:)");
 
   /** The beginning of an address whose scheme was forgotten. */
-  private static final Pattern LOGIN = Pattern.compile("[\\w.%+@=-]*:");
+  private static final Pattern LOGIN_WITHOUT_SCHEME = Pattern.compile("[\\w.%+@=-]*:");
 
   private static final String HOSTS = "(?:[\\w.,-]|\\[[\\w:.%]*+\\]|:\\d++(?![\\w.-]))++";
 
@@ -57,66 +59,68 @@ final class SecretSyntax {
   /** Where a parser may cut a secret, to quote only a part of it. */
   private static final Pattern DELIMITERS = Pattern.compile("[:/?#@&;,=|()\\[\\]\"'\\\\\\s]+");
 
-  private final List<String> found = new ArrayList<>();
+  private final List<String> foundSecrets = new ArrayList<>();
 
   private SecretSyntax() {}
 
   /** The secrets in the arguments of a command, and their parts. */
-  static List<String> inArguments(List<String> arguments) {
+  static List<String> findInArguments(List<String> arguments) {
     SecretSyntax syntax = new SecretSyntax();
     for (int i = 0; i < arguments.size(); i++) {
       String argument = arguments.get(i);
-      Matcher attached = ATTACHED.matcher(argument);
-      if (announcesSecret(arguments, i - 1)) {
-        syntax.withParts(argument);
-      } else if (attached.matches() && !OPTION.matcher(argument).matches()) {
-        syntax.withParts(attached.group(1));
+      Matcher attached = ATTACHED_PASSWORD_OPTION.matcher(argument);
+      if (isFollowedBySecret(arguments, i - 1)) {
+        syntax.addSecretAndParts(argument);
+      } else if (attached.matches() && !PASSWORD_OPTION.matcher(argument).matches()) {
+        syntax.addSecretAndParts(attached.group(1));
       }
       // The option --token of the outbox names no secret.
-      syntax.text(argument.replaceFirst("^--token=", ""));
+      syntax.scanText(argument.replaceFirst("^--token=", ""));
     }
-    return syntax.found;
+    return syntax.foundSecrets;
   }
 
-  private static boolean announcesSecret(List<String> arguments, int at) {
+  private static boolean isFollowedBySecret(List<String> arguments, int at) {
     if (at < 0) {
       return false;
     }
     boolean isProperty = at > 0 && arguments.get(at - 1).equals("--property");
-    return (isProperty ? BARE_NAME : OPTION).matcher(arguments.get(at)).matches();
+    return (isProperty ? SECRET_NAME_WITHOUT_VALUE : PASSWORD_OPTION)
+        .matcher(arguments.get(at))
+        .matches();
   }
 
   /** The secrets in an address or in {@code name=value}, and their parts. */
-  static List<String> inText(String text) {
+  static List<String> findInText(String text) {
     SecretSyntax syntax = new SecretSyntax();
-    syntax.text(text);
-    return syntax.found;
+    syntax.scanText(text);
+    return syntax.foundSecrets;
   }
 
-  private void text(String typed) {
-    settings(typed);
-    String text = TypedText.address(typed);
-    settings(text);
-    address(text);
+  private void scanText(String typed) {
+    scanSettings(typed);
+    String text = TypedText.cleanAddress(typed);
+    scanSettings(text);
+    scanAddress(text);
     // Percent-encoding may hide the syntax itself: of a JAAS setting, or of a whole address.
-    String decoded = decoded(text);
-    settings(decoded);
+    String decoded = percentDecode(text);
+    scanSettings(decoded);
     if (!text.contains("@")) {
-      address(decoded);
+      scanAddress(decoded);
     }
   }
 
-  private void settings(String text) {
-    for (Matcher setting = SETTING.matcher(text); setting.find(); ) {
-      withParts(setting.group(1) == null ? setting.group(2) : setting.group(1));
+  private void scanSettings(String text) {
+    for (Matcher setting = SECRET_SETTING.matcher(text); setting.find(); ) {
+      addSecretAndParts(setting.group(1) == null ? setting.group(2) : setting.group(1));
     }
-    JAAS.matcher(text).results().forEach(jaas -> found.add(jaas.group(1)));
+    JAAS_CONFIG.matcher(text).results().forEach(jaas -> foundSecrets.add(jaas.group(1)));
   }
 
-  private void address(String text) {
+  private void scanAddress(String text) {
     Matcher scheme = SCHEME.matcher(text);
     boolean hasScheme = scheme.find();
-    if (!hasScheme && !LOGIN.matcher(text).lookingAt()) {
+    if (!hasScheme && !LOGIN_WITHOUT_SCHEME.matcher(text).lookingAt()) {
       return;
     }
     String rest = hasScheme ? text.substring(scheme.end()) : text;
@@ -125,19 +129,19 @@ final class SecretSyntax {
     int at = rest.lastIndexOf('@', end);
     int colon = rest.indexOf(':');
     if (at >= 0 && colon >= 0 && colon < at) {
-      withParts(rest.substring(colon + 1, at));
-      found.add(rest.substring(colon + 1, rest.lastIndexOf('@')));
+      addSecretAndParts(rest.substring(colon + 1, at));
+      foundSecrets.add(rest.substring(colon + 1, rest.lastIndexOf('@')));
     } else if (at >= 0 && text.toLowerCase(Locale.ROOT).startsWith("redis")) {
-      withParts(rest.substring(0, at)); // Redis takes a password without a colon
+      addSecretAndParts(rest.substring(0, at)); // Redis takes a password without a colon
     } else if (at < 0 && colon >= 0 && text.contains("//") && !isWithoutLogin(rest)) {
-      withParts(rest.substring(colon + 1)); // no port, so the @ may be missing
+      addSecretAndParts(rest.substring(colon + 1)); // no port, so the @ may be missing
     }
     Matcher query = QUERY.matcher(rest);
     if (hasScheme && query.find(at + 1)) {
-      found.add(query.group(1)); // the name of a secret may be mistyped
+      foundSecrets.add(query.group(1)); // the name of a secret may be mistyped
       for (String setting : query.group(1).split("&", -1)) {
         if (setting.contains("@")) {
-          address(setting.substring(setting.indexOf('=') + 1));
+          scanAddress(setting.substring(setting.indexOf('=') + 1));
         }
       }
     }
@@ -147,12 +151,13 @@ final class SecretSyntax {
     return WITHOUT_LOGIN.matcher(afterScheme).matches();
   }
 
-  private void withParts(String secret) {
-    found.addAll(List.of(secret, decoded(secret), decoded(secret.replace('+', ' '))));
-    found.addAll(List.of(DELIMITERS.split(secret, -1)));
+  private void addSecretAndParts(String secret) {
+    foundSecrets.addAll(
+        List.of(secret, percentDecode(secret), percentDecode(secret.replace('+', ' '))));
+    foundSecrets.addAll(List.of(DELIMITERS.split(secret, -1)));
   }
 
-  private static String decoded(String text) {
+  private static String percentDecode(String text) {
     try {
       return URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
     } catch (IllegalArgumentException notEncoded) {

@@ -21,11 +21,11 @@ public final class Secrets {
   private static final String MASK = "***";
 
   /** A secret with fewer characters is hidden only as a whole word, or no text would be legible. */
-  private static final int DISTINCT_LENGTH = 6;
+  private static final int MIN_SUBSTRING_MATCH_CHARS = 6;
 
   private static final Pattern ADDRESS = Pattern.compile(":/|jdbc:");
 
-  private final Map<String, Pattern> known = new ConcurrentHashMap<>();
+  private final Map<String, Pattern> patternsBySecret = new ConcurrentHashMap<>();
 
   /** Adds a secret, also in the forms that it takes in addresses and quotations. */
   public void add(String secret) {
@@ -41,44 +41,46 @@ public final class Secrets {
             encoded.replace("+", "%20"),
             secret.replace("\\", "\\\\").replace("\"", "\\\""),
             secret.replace("\\", "\\\\").replace("\"", "\"\""));
-    forms.forEach(form -> known.computeIfAbsent(form, Secrets::pattern));
+    forms.forEach(form -> patternsBySecret.computeIfAbsent(form, Secrets::toPattern));
   }
 
   /**
    * Matches a secret in any case, since parsers change the case of what they take for a host or a
    * name.
    */
-  private static Pattern pattern(String secret) {
+  private static Pattern toPattern(String secret) {
     String quoted = Pattern.quote(secret);
     return Pattern.compile(
-        secret.length() < DISTINCT_LENGTH ? "(?<!\\p{Alnum})" + quoted + "(?!\\p{Alnum})" : quoted,
+        secret.length() < MIN_SUBSTRING_MATCH_CHARS
+            ? "(?<!\\p{Alnum})" + quoted + "(?!\\p{Alnum})"
+            : quoted,
         Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE);
   }
 
   /** Adds the secrets in the arguments of a command, which need not be valid. */
   public void addArguments(List<String> arguments) {
-    SecretSyntax.inArguments(arguments).forEach(this::add);
+    SecretSyntax.findInArguments(arguments).forEach(this::add);
   }
 
   /** Adds the secrets in a setting of a client. */
   public void addSetting(String name, String value) {
-    SecretSyntax.inText(name + "=" + value).forEach(this::add);
+    SecretSyntax.findInText(name + "=" + value).forEach(this::add);
     if (value.isEmpty() && !name.contains(".")) {
       add(name); // a password file that was read as settings
     }
   }
 
   /** An error, a remark or a log line without any secret. */
-  public String hiddenIn(String diagnostic) {
-    return masked(diagnostic, (text, found) -> true);
+  public String hideIn(String diagnostic) {
+    return maskMatches(diagnostic, (text, found) -> true);
   }
 
   /**
    * A result without the secrets of the addresses in it. A topic or a key that equals a password
    * stays, since scripts read it.
    */
-  String hiddenInAddresses(String result) {
-    return ADDRESS.matcher(result).find() ? masked(result, Secrets::isCredential) : result;
+  String hideInAddresses(String result) {
+    return ADDRESS.matcher(result).find() ? maskMatches(result, Secrets::isCredential) : result;
   }
 
   private static boolean isCredential(String text, MatchResult found) {
@@ -88,9 +90,9 @@ public final class Secrets {
   }
 
   /** Secrets may overlap, so all are found before any is replaced. */
-  private String masked(String text, BiPredicate<String, MatchResult> applies) {
+  private String maskMatches(String text, BiPredicate<String, MatchResult> applies) {
     BitSet secret = new BitSet();
-    for (Pattern pattern : known.values()) {
+    for (Pattern pattern : patternsBySecret.values()) {
       for (Matcher found = pattern.matcher(text); found.find(); ) {
         if (applies.test(text, found)) {
           secret.set(found.start(), found.end());

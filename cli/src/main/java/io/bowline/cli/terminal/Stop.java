@@ -13,15 +13,15 @@ public final class Stop implements AutoCloseable {
   /** The longest wait after Ctrl-C: 10 s. */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
-  private final CountDownLatch asked = new CountDownLatch(1);
-  private final CountDownLatch ended = new CountDownLatch(1);
-  private final Thread atExit = new Thread(this::endOrderly, "bowline-stop");
+  private final CountDownLatch stopRequested = new CountDownLatch(1);
+  private final CountDownLatch commandEnded = new CountDownLatch(1);
+  private final Thread shutdownHook = new Thread(this::requestStopAndWait, "bowline-stop");
   private final Runnable signal;
-  private final Duration patience;
+  private final Duration shutdownTimeout;
 
-  private Stop(Runnable signal, Duration patience) {
+  private Stop(Runnable signal, Duration shutdownTimeout) {
     this.signal = signal;
-    this.patience = patience;
+    this.shutdownTimeout = shutdownTimeout;
   }
 
   public static Stop atInterrupt() {
@@ -30,7 +30,7 @@ public final class Stop implements AutoCloseable {
 
   /** Creates a stop that reacts to Ctrl-C, for a command that may need this long to end. */
   public static Stop atInterrupt(Duration longest) {
-    return new Stop(() -> {}, DRAIN_TIMEOUT.plus(longest)).registered();
+    return new Stop(() -> {}, DRAIN_TIMEOUT.plus(longest)).registerShutdownHook();
   }
 
   /**
@@ -38,38 +38,38 @@ public final class Stop implements AutoCloseable {
    * long to end.
    */
   public static Stop interrupting(Thread command, Duration longest) {
-    return new Stop(command::interrupt, DRAIN_TIMEOUT.plus(longest)).registered();
+    return new Stop(command::interrupt, DRAIN_TIMEOUT.plus(longest)).registerShutdownHook();
   }
 
-  private Stop registered() {
-    Runtime.getRuntime().addShutdownHook(atExit);
+  private Stop registerShutdownHook() {
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     return this;
   }
 
-  private void endOrderly() {
-    ask();
+  private void requestStopAndWait() {
+    request();
     signal.run();
     try {
-      ended.await(patience.toMillis(), TimeUnit.MILLISECONDS);
+      commandEnded.await(shutdownTimeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   /** Asks the command to end. */
-  public void ask() {
-    asked.countDown();
+  public void request() {
+    stopRequested.countDown();
   }
 
   /** Whether the command must end. */
-  public boolean isAsked() {
-    return asked.getCount() == 0;
+  public boolean isRequested() {
+    return stopRequested.getCount() == 0;
   }
 
   /** Waits at most this long; returns true if the command must end. */
-  public boolean isAsked(Duration within) {
+  public boolean awaitRequest(Duration within) {
     try {
-      return asked.await(within.toNanos(), TimeUnit.NANOSECONDS);
+      return stopRequested.await(within.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return true;
@@ -79,9 +79,9 @@ public final class Stop implements AutoCloseable {
   /** Notes that the command has cleaned up. */
   @Override
   public void close() {
-    ended.countDown();
+    commandEnded.countDown();
     try {
-      Runtime.getRuntime().removeShutdownHook(atExit);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException ending) {
       // The process is already shutting down, and the running hook has just been notified.
     }

@@ -22,33 +22,33 @@ public final class Table {
   }
 
   /** A key as it is printed; a hyphen stands for none. */
-  static String key(Optional<?> key) {
-    return key.map(text -> Output.harmless(text.toString()))
+  static String formatKey(Optional<?> key) {
+    return key.map(text -> Output.escapeControls(text.toString()))
         .map(text -> NEEDS_QUOTES.matcher(text).find() ? '"' + text + '"' : text)
         .orElse("-");
   }
 
   /** Adds a row. An empty Optional in the column KEY stands for a message without a key. */
-  public Table row(Object... cells) {
+  public Table addRow(Object... cells) {
     List<String> row = new ArrayList<>();
     for (Object cell : cells) {
       boolean isKey = rows.get(0).get(row.size()).equals("KEY");
       row.add(
           isKey
-              ? key(cell instanceof Optional<?> key ? key : Optional.of(cell))
-              : Output.harmless(String.valueOf(cell)));
+              ? formatKey(cell instanceof Optional<?> key ? key : Optional.of(cell))
+              : Output.escapeControls(String.valueOf(cell)));
     }
     rows.add(row);
     return this;
   }
 
   /** The number of lines. */
-  public int lines() {
+  public int lineCount() {
     return rows.size();
   }
 
   /** The rows without the heading. */
-  public String rows() {
+  public String formatWithoutHeading() {
     String all = toString();
     return all.substring(all.indexOf('\n') + 1);
   }
@@ -62,10 +62,10 @@ public final class Table {
         widths[i] = Math.max(widths[i], length > MAX_WIDTH ? 0 : length);
       }
     }
-    return rows.stream().map(row -> line(row, widths)).collect(Collectors.joining("\n"));
+    return rows.stream().map(row -> formatRow(row, widths)).collect(Collectors.joining("\n"));
   }
 
-  private static String line(List<String> row, int[] widths) {
+  private static String formatRow(List<String> row, int[] widths) {
     StringBuilder line = new StringBuilder();
     for (int i = 0; i < row.size(); i++) {
       line.append(row.get(i)).append(" ".repeat(Math.max(0, widths[i] - row.get(i).length()) + 2));

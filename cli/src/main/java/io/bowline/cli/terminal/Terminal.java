@@ -49,14 +49,14 @@ public record Terminal(
 
   public static Terminal system() {
     return of(
-        writer(FileDescriptor.out),
-        writer(FileDescriptor.err),
+        utf8Writer(FileDescriptor.out),
+        utf8Writer(FileDescriptor.err),
         System.in,
         Ansi.AUTO.enabled(),
         System.getenv());
   }
 
-  private static PrintWriter writer(FileDescriptor to) {
+  private static PrintWriter utf8Writer(FileDescriptor to) {
     return new PrintWriter(new OutputStreamWriter(new FileOutputStream(to), UTF_8), true);
   }
 }

@@ -37,14 +37,14 @@ public final class TextFiles {
     if (bytes.length > MAX_BYTES) {
       throw new IOException("it is larger than 1 MiB");
     }
-    String text = decoded(bytes);
+    String text = detectAndDecode(bytes);
     if (text.indexOf('\0') >= 0) {
       throw new IOException("it is not a text in UTF-8, UTF-16 or Latin-1");
     }
     return text.startsWith("\ufeff") ? text.substring(1) : text;
   }
 
-  private static String decoded(byte[] bytes) {
+  private static String detectAndDecode(byte[] bytes) {
     if (bytes.length >= 2) {
       char first = ByteBuffer.wrap(bytes).getChar();
       if (first == 0xfeff || first == 0xfffe) {
@@ -66,7 +66,7 @@ public final class TextFiles {
    *
    * @throws IllegalArgumentException if it cannot be read
    */
-  public static Map<String, String> properties(Path file) {
+  public static Map<String, String> readProperties(Path file) {
     Properties inFile = new Properties();
     String failed = "The settings cannot be read from file " + file + ": ";
     try {

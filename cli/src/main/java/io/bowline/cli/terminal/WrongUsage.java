@@ -16,7 +16,7 @@ public final class WrongUsage extends RuntimeException {
   }
 
   /** Runs a step in which an {@link IllegalArgumentException} means an invalid argument. */
-  public static <T> T checked(Supplier<T> step) {
+  public static <T> T wrapIllegalArgument(Supplier<T> step) {
     try {
       return step.get();
     } catch (IllegalArgumentException wrong) {

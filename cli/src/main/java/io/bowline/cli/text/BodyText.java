@@ -23,13 +23,13 @@ public record BodyText(String shown, boolean isText, int shownBytes, int size) {
   /** Formats up to this many bytes. */
   public static BodyText of(byte[] whole, int bytes) {
     byte[] body = whole.length <= bytes ? whole : Arrays.copyOf(whole, bytes);
-    Optional<String> text = text(body, whole.length > bytes);
+    Optional<String> text = decodeIfReadable(body, whole.length > bytes);
     String shown = text.orElseGet(() -> HexFormat.of().formatHex(body));
     return new BodyText(shown, text.isPresent(), body.length, whole.length);
   }
 
   /** A shortened body may end within a character. */
-  private static Optional<String> text(byte[] bytes, boolean cut) {
+  private static Optional<String> decodeIfReadable(byte[] bytes, boolean cut) {
     for (int less = 0; less <= (cut ? 3 : 0) && less <= bytes.length; less++) {
       try {
         String text =

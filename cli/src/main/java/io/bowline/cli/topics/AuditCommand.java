@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
       "  bowline audit 'rabbitmq://me@host/vhost?management=http://host:15672' beans.deduct"
     })
 public final class AuditCommand extends Subcommand.OnBroker {
-  @Mixin private final Use use = new Use();
+  @Mixin private final Use usageOptions = new Use();
 
   @Parameters(
       index = "1..*",
@@ -49,7 +49,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
   private List<String> topics = new ArrayList<>();
 
   @Option(names = "--no-passed", description = "Omits checks that passed.")
-  private boolean noPassed;
+  private boolean omitPassed;
 
   public AuditCommand(Terminal terminal) {
     super(terminal);
@@ -60,25 +60,25 @@ public final class AuditCommand extends Subcommand.OnBroker {
     try (Bowline bowline = access.connect()) {
       List<String> all = topics.isEmpty() ? bowline.admin().topics() : topics;
       if (all.isEmpty()) {
-        output.remark("The broker has no topics");
+        output.printRemark("The broker has no topics");
       }
-      AuditReport report = bowline.audit(all.stream().map(use::of).toList());
-      output.result(json(report), () -> print(report));
+      AuditReport report = bowline.audit(all.stream().map(usageOptions::toAudited).toList());
+      output.printResult(toJson(report), () -> printReport(report));
       return Exit.of(report.isFine());
     }
   }
 
-  private List<Finding> shown(TopicAudit topic) {
+  private List<Finding> findingsToShow(TopicAudit topic) {
     return topic.findings().stream()
-        .filter(finding -> !noPassed || finding.status() != Status.PASS)
+        .filter(finding -> !omitPassed || finding.status() != Status.PASS)
         .toList();
   }
 
-  private void print(AuditReport report) {
+  private void printReport(AuditReport report) {
     output.print("Audit of " + report.broker());
     for (TopicAudit topic : report.topics()) {
       output.print("Topic " + topic.topic() + ": " + topic.durability());
-      for (Finding finding : shown(topic)) {
+      for (Finding finding : findingsToShow(topic)) {
         FindingView.print(output, finding);
       }
     }
@@ -90,7 +90,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
                 report.findings(Status.UNVERIFIABLE).size()));
   }
 
-  private Map<String, @Nullable Object> json(AuditReport report) {
+  private Map<String, @Nullable Object> toJson(AuditReport report) {
     return Output.fields(
         "broker",
         report.broker(),
@@ -108,7 +108,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
                         "fine",
                         topic.isFine(),
                         "findings",
-                        shown(topic).stream().map(FindingView::json).toList()))
+                        findingsToShow(topic).stream().map(FindingView::toJson).toList()))
             .toList());
   }
 }

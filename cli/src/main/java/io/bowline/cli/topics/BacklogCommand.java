@@ -57,16 +57,16 @@ public final class BacklogCommand extends Subcommand.OnBroker {
       fallbackValue = "2s",
       paramLabel = "SPAN",
       description = "Repeats every 2 s, or every SPAN, until Ctrl-C, and shows the change.")
-  private @Nullable Duration watch;
+  private @Nullable Duration watchInterval;
 
   @Option(names = "--lanes", description = "Also shows each lane, where the broker counts them.")
-  private boolean lanes;
+  private boolean showLanes;
 
   @Option(
       names = "--most",
       paramLabel = "N",
       description = "Exit status 1 if a group has more than N messages left.")
-  private @Nullable Long most;
+  private @Nullable Long maxMessages;
 
   public BacklogCommand(Terminal terminal) {
     super(terminal);
@@ -75,20 +75,20 @@ public final class BacklogCommand extends Subcommand.OnBroker {
   @Override
   public Integer call() {
     try (Bowline bowline = access.connect()) {
-      groups.forEach(group -> demandKnown(bowline, group));
+      groups.forEach(group -> requireKnownGroup(bowline, group));
       if (groups.isEmpty()) {
-        groups = listed(bowline);
+        groups = listGroups(bowline);
       }
-      BacklogTable table = new BacklogTable(output, lanes);
-      List<Backlog> first = ask(bowline);
-      table.show(first, unchecked(first), Duration.ZERO, watch != null);
-      return watch == null
-          ? Exit.of(isWithin(first))
-          : watch(bowline, table, watch, isWithin(first));
+      BacklogTable table = new BacklogTable(output, showLanes);
+      List<Backlog> first = readBacklogs(bowline);
+      table.show(first, findUncertainCounts(first), Duration.ZERO, watchInterval != null);
+      return watchInterval == null
+          ? Exit.of(isWithinLimit(first))
+          : watchBacklogs(bowline, table, watchInterval, isWithinLimit(first));
     }
   }
 
-  private List<String> listed(Bowline bowline) {
+  private List<String> listGroups(Bowline bowline) {
     List<String> all = bowline.admin().groups(topic);
     if (all.isEmpty()) {
       throw new TransportException(
@@ -98,7 +98,7 @@ public final class BacklogCommand extends Subcommand.OnBroker {
     return all;
   }
 
-  private void demandKnown(Bowline bowline, String group) {
+  private void requireKnownGroup(Bowline bowline, String group) {
     if (!bowline.admin().knowsGroup(topic, group)) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -107,31 +107,32 @@ public final class BacklogCommand extends Subcommand.OnBroker {
     }
   }
 
-  private int watch(Bowline bowline, BacklogTable table, Duration every, boolean firstWithin) {
+  private int watchBacklogs(
+      Bowline bowline, BacklogTable table, Duration every, boolean firstWithin) {
     boolean within = firstWithin;
     boolean allCounted = true;
     long before = System.nanoTime();
     try (Stop stop = Stop.atInterrupt()) {
-      while (!output.isBroken() && !stop.isAsked(every)) {
+      while (!output.isBroken() && !stop.awaitRequest(every)) {
         try {
-          List<Backlog> next = ask(bowline);
+          List<Backlog> next = readBacklogs(bowline);
           long now = System.nanoTime();
-          table.show(next, unchecked(next), Duration.ofNanos(now - before), true);
+          table.show(next, findUncertainCounts(next), Duration.ofNanos(now - before), true);
           before = now;
-          within &= isWithin(next);
+          within &= isWithinLimit(next);
         } catch (TransportException passing) {
-          output.remark(String.valueOf(passing.getMessage()));
-          table.interrupted();
+          output.printRemark(String.valueOf(passing.getMessage()));
+          table.onOtherOutput();
           allCounted = false;
         }
       }
     }
-    return within && most != null && !allCounted ? Exit.UNREACHABLE : Exit.of(within);
+    return within && maxMessages != null && !allCounted ? Exit.UNREACHABLE : Exit.of(within);
   }
 
   /** A lower bound or an estimate cannot show that a backlog is empty, or within a limit. */
-  private List<Unchecked> unchecked(List<Backlog> all) {
-    long bound = most == null ? 0 : most;
+  private List<Unchecked> findUncertainCounts(List<Backlog> all) {
+    long bound = maxMessages == null ? 0 : maxMessages;
     List<Unchecked> open = new ArrayList<>();
     for (Backlog backlog : all) {
       String what =
@@ -146,12 +147,12 @@ public final class BacklogCommand extends Subcommand.OnBroker {
     return open;
   }
 
-  private List<Backlog> ask(Bowline bowline) {
+  private List<Backlog> readBacklogs(Bowline bowline) {
     return groups.stream().map(group -> bowline.admin().backlogWithAge(topic, group)).toList();
   }
 
-  private boolean isWithin(List<Backlog> all) {
-    Long bound = most;
+  private boolean isWithinLimit(List<Backlog> all) {
+    Long bound = maxMessages;
     return bound == null || all.stream().allMatch(backlog -> backlog.messages() <= bound);
   }
 }

@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 /** Shows backlogs repeatedly, with their changes. */
 final class BacklogTable {
   private final Output output;
-  private final boolean lanes;
-  private Map<String, Long> before = Map.of();
-  private final Set<String> remarked = new HashSet<>();
-  private int drawn;
+  private final boolean showLanes;
+  private Map<String, Long> previousCountsByGroup = Map.of();
+  private final Set<String> printedRemarks = new HashSet<>();
+  private int drawnLines;
 
-  BacklogTable(Output output, boolean lanes) {
+  BacklogTable(Output output, boolean showLanes) {
     this.output = output;
-    this.lanes = lanes;
+    this.showLanes = showLanes;
   }
 
   /**
@@ -37,69 +37,75 @@ final class BacklogTable {
    */
   void show(List<Backlog> now, List<Unchecked> unchecked, Duration since, boolean again) {
     if (output.isJson()) {
-      json(now, unchecked, since, again);
+      printJson(now, unchecked, since, again);
     } else {
-      draw(now, since);
-      remark(now, unchecked);
+      drawTable(now, since);
+      printNewRemarks(now, unchecked);
     }
-    before = new LinkedHashMap<>();
-    now.forEach(backlog -> before.put(backlog.group(), backlog.messages()));
+    previousCountsByGroup = new LinkedHashMap<>();
+    now.forEach(backlog -> previousCountsByGroup.put(backlog.group(), backlog.messages()));
   }
 
   /** Prints each remark once. */
-  private void remark(List<Backlog> now, List<Unchecked> unchecked) {
-    List<Unchecked> news = unchecked.stream().filter(one -> remarked.add(one.what())).toList();
-    output.notChecked(news);
+  private void printNewRemarks(List<Backlog> now, List<Unchecked> unchecked) {
+    List<Unchecked> news =
+        unchecked.stream().filter(one -> printedRemarks.add(one.what())).toList();
+    output.printUnchecked(news);
     boolean any = !news.isEmpty();
     for (Backlog one : now) {
-      if (!one.heldBack().isEmpty() && remarked.add(one.group())) {
-        output.remark("HELD BACK from group " + one.group() + ": " + one.heldBack());
+      if (!one.heldBack().isEmpty() && printedRemarks.add(one.group())) {
+        output.printRemark("HELD BACK from group " + one.group() + ": " + one.heldBack());
         any = true;
       }
     }
     if (any) {
-      interrupted();
+      onOtherOutput();
     }
   }
 
   /** Notes that other text was written below, so that the next output follows it. */
-  void interrupted() {
-    drawn = 0;
+  void onOtherOutput() {
+    drawnLines = 0;
   }
 
-  private @Nullable Double rate(Backlog backlog, Duration since) {
-    Long earlier = before.get(backlog.group());
+  private @Nullable Double changePerSecond(Backlog backlog, Duration since) {
+    Long earlier = previousCountsByGroup.get(backlog.group());
     return earlier == null || since.isZero()
         ? null
         : Math.round(10 * (backlog.messages() - earlier) / Spans.seconds(since)) / 10.0;
   }
 
-  private void draw(List<Backlog> now, Duration since) {
+  private void drawTable(List<Backlog> now, Duration since) {
     Table table = new Table("GROUP", "MESSAGES", "CHANGE", "QUALITY", "OLDEST");
     for (Backlog one : now) {
-      table.row(one.group(), one.messages(), change(one, since), one.quality(), age(one));
-      if (lanes) {
-        one.lanes().forEach((lane, left) -> table.row("  lane " + lane, left, "", "", ""));
+      table.addRow(
+          one.group(), one.messages(), formatChange(one, since), one.quality(), formatAge(one));
+      if (showLanes) {
+        one.lanes().forEach((lane, left) -> table.addRow("  lane " + lane, left, "", "", ""));
       }
     }
-    if (drawn == 0) {
+    if (drawnLines == 0) {
       output.print(table);
     } else {
-      output.printEscaped(output.isLive() ? "\u001b[" + drawn + "A\u001b[J" + table : table.rows());
+      output.printEscaped(
+          output.isLive()
+              ? "\u001b[" + drawnLines + "A\u001b[J" + table
+              : table.formatWithoutHeading());
     }
-    drawn = table.lines();
+    drawnLines = table.lineCount();
   }
 
-  private String change(Backlog backlog, Duration since) {
-    Double rate = rate(backlog, since);
+  private String formatChange(Backlog backlog, Duration since) {
+    Double rate = changePerSecond(backlog, since);
     return rate == null ? "-" : String.format(Locale.ROOT, "%+.1f/s", rate);
   }
 
-  private static String age(Backlog backlog) {
+  private static String formatAge(Backlog backlog) {
     return backlog.age().map(Spans::shown).orElse("-");
   }
 
-  private void json(List<Backlog> now, List<Unchecked> unchecked, Duration since, boolean again) {
+  private void printJson(
+      List<Backlog> now, List<Unchecked> unchecked, Duration since, boolean again) {
     Map<String, @Nullable Object> all =
         Output.fields(
             "at",
@@ -107,17 +113,17 @@ final class BacklogTable {
             "topic",
             now.get(0).topic(),
             "groups",
-            now.stream().map(backlog -> json(backlog, since)).toList(),
+            now.stream().map(backlog -> toJson(backlog, since)).toList(),
             "unchecked",
-            output.unchecked(unchecked));
+            output.uncheckedToJson(unchecked));
     if (again) {
-      output.line(all);
+      output.printJsonLine(all);
     } else {
-      output.document(all);
+      output.printJsonDocument(all);
     }
   }
 
-  private Map<String, @Nullable Object> json(Backlog backlog, Duration since) {
+  private Map<String, @Nullable Object> toJson(Backlog backlog, Duration since) {
     return Output.fields(
         "group",
         backlog.group(),
@@ -128,7 +134,7 @@ final class BacklogTable {
         "ageSeconds",
         backlog.age().map(Spans::seconds).orElse(null),
         "changePerSecond",
-        rate(backlog, since),
+        changePerSecond(backlog, since),
         "heldBack",
         backlog.heldBack().isEmpty() ? null : backlog.heldBack(),
         "lanes",

@@ -68,26 +68,26 @@ public final class EnsureCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    TopicSpec wanted = WrongUsage.checked(this::wanted);
+    TopicSpec wanted = WrongUsage.wrapIllegalArgument(this::requestedSpec);
     try (Bowline bowline = access.connect()) {
       BrokerAdmin admin = bowline.admin();
       Provisioning provisioning = dryRun ? admin.plan(wanted) : admin.ensure(wanted);
       if (output.isJson()) {
-        output.document(json(provisioning));
+        output.printJsonDocument(toJson(provisioning));
       } else {
-        provisioning.parts().forEach(this::print);
-        output.print(counts(provisioning));
+        provisioning.parts().forEach(this::printPart);
+        output.print(describeCounts(provisioning));
       }
       return Exit.of(provisioning.isAsAsked());
     }
   }
 
-  private TopicSpec wanted() {
+  private TopicSpec requestedSpec() {
     TopicSpec wanted = TopicSpec.of(topic).lanes(lanes).groups(groups.toArray(String[]::new));
     return deadLetters == null ? wanted : wanted.deadLetters(deadLetters);
   }
 
-  private void print(Part part) {
+  private void printPart(Part part) {
     Output.Colour colour =
         switch (part.state()) {
           case MADE, PRESENT -> Output.Colour.GREEN;
@@ -97,16 +97,16 @@ public final class EnsureCommand extends Subcommand.OnBroker {
     output.printStatus(colour, part.toString());
   }
 
-  private static String counts(Provisioning provisioning) {
+  private static String describeCounts(Provisioning provisioning) {
     String counted =
         List.of(State.values()).stream()
             .filter(state -> !provisioning.parts(state).isEmpty())
-            .map(state -> provisioning.parts(state).size() + " " + word(state))
+            .map(state -> provisioning.parts(state).size() + " " + describeState(state))
             .collect(Collectors.joining(", "));
     return provisioning.topic() + ": " + counted;
   }
 
-  private static String word(State state) {
+  private static String describeState(State state) {
     return switch (state) {
       case MISSING -> "missing";
       case MADE -> "made";
@@ -116,7 +116,7 @@ public final class EnsureCommand extends Subcommand.OnBroker {
     };
   }
 
-  private Map<String, @Nullable Object> json(Provisioning provisioning) {
+  private Map<String, @Nullable Object> toJson(Provisioning provisioning) {
     return Output.fields(
         "topic",
         provisioning.topic(),

@@ -54,11 +54,11 @@ public final class GrowCommand extends Subcommand.OnBroker {
       names = "--settle",
       paramLabel = "TIME",
       description = "How long producers get to move; 2m by default. They check every 30s.")
-  private @Nullable Duration settle;
+  private @Nullable Duration settleTime;
 
   @Mixin private final Change change = new Change();
 
-  private Growth.@Nullable State shown;
+  private Growth.@Nullable State lastShownState;
 
   public GrowCommand(Terminal terminal) {
     super(terminal);
@@ -71,41 +71,42 @@ public final class GrowCommand extends Subcommand.OnBroker {
       BrokerAdmin admin = bowline.admin();
       Growth planned = admin.planGrowth(topic, lanes);
       Growable broker = admin.growable().orElseThrow();
-      Duration wait = settle == null ? broker.settleTime() : settle;
+      Duration wait = settleTime == null ? broker.settleTime() : settleTime;
       boolean needed = planned.state() != Growth.State.DONE;
       if (needed && wait.compareTo(broker.settleTime()) < 0) {
-        output.remark(
+        output.printRemark(
             "A producer that does not move within %s can be overtaken by its successor."
-                .formatted(Durations.words(wait)));
+                .formatted(Durations.format(wait)));
       }
-      Growth result = needed && !change.isDryRun() ? grow(admin, planned, wait) : planned;
-      output.result(json(result, needed), () -> output.print(text(planned, wait)));
+      Growth result = needed && !change.isDryRun() ? growTopic(admin, planned, wait) : planned;
+      output.printResult(toJson(result, needed), () -> output.print(describeResult(planned, wait)));
       return Exit.FINE;
     }
   }
 
-  private Growth grow(BrokerAdmin admin, Growth planned, Duration wait) {
+  private Growth growTopic(BrokerAdmin admin, Growth planned, Duration wait) {
     ChangeLog.record(
-        change.who(),
+        change.operatorName(),
         Instant.now(),
         "grows topic %s from %s to %s lanes".formatted(topic, planned.from(), planned.to()));
     Stop stop = Stop.interrupting(Thread.currentThread(), Duration.ZERO);
     try (stop;
         ProgressLine line = new ProgressLine(terminal, output)) {
-      return admin.grow(topic, lanes, wait, (growth, left) -> show(line, growth, wait, left));
+      return admin.grow(
+          topic, lanes, wait, (growth, left) -> showProgress(line, growth, wait, left));
     }
   }
 
-  private void show(ProgressLine line, Growth growth, Duration wait, Duration left) {
-    if (growth.state() != shown && !output.isJson()) {
-      shown = growth.state();
+  private void showProgress(ProgressLine line, Growth growth, Duration wait, Duration left) {
+    if (growth.state() != lastShownState && !output.isJson()) {
+      lastShownState = growth.state();
       line.erase();
-      if (shown == Growth.State.PLANNED) {
+      if (lastShownState == Growth.State.PLANNED) {
         output.print("Creating lanes %s to %s".formatted(growth.from(), growth.to() - 1));
-      } else if (shown == Growth.State.MOVING) {
+      } else if (lastShownState == Growth.State.MOVING) {
         output.print(
             "Waiting %s for producers to move. If this is interrupted, repeat the command"
-                .formatted(Durations.words(wait)));
+                .formatted(Durations.format(wait)));
       }
     }
     if (growth.state() == Growth.State.MOVING) {
@@ -113,7 +114,7 @@ public final class GrowCommand extends Subcommand.OnBroker {
     }
   }
 
-  private String text(Growth planned, Duration wait) {
+  private String describeResult(Growth planned, Duration wait) {
     if (planned.state() == Growth.State.DONE) {
       return "Topic %s has %s already".formatted(topic, Plural.of(lanes, "lane"));
     }
@@ -122,13 +123,13 @@ public final class GrowCommand extends Subcommand.OnBroker {
         planned.state() == Growth.State.MOVING ? "would finish its growth" : "would grow";
     return change.isDryRun()
         ? "Topic %s %s %s in about %s; nothing was changed"
-            .formatted(topic, would, what, Durations.words(wait))
+            .formatted(topic, would, what, Durations.format(wait))
         : "Topic %s has grown %s. In each group, a new lane starts when the older messages of its"
                 .formatted(topic, what)
             + " keys are finished";
   }
 
-  private Map<String, @Nullable Object> json(Growth growth, boolean needed) {
+  private Map<String, @Nullable Object> toJson(Growth growth, boolean needed) {
     return Output.fields(
         "topic", topic,
         "from", growth.from(),

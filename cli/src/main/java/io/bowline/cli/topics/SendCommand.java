@@ -92,38 +92,38 @@ public final class SendCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    Message message = WrongUsage.checked(this::message);
+    Message message = WrongUsage.wrapIllegalArgument(this::buildMessage);
     if (deadline.compareTo(access.timeout()) < 0) {
       throw new WrongUsage(
           "--deadline must not be shorter than --timeout, the limit of one attempt");
     }
     try (Bowline bowline = access.connect();
         ReliableProducer producer = bowline.producer(source).deadline(deadline).open()) {
-      return confirmed(producer.send(message).join());
+      return reportConfirmed(producer.send(message).join());
     } catch (CompletionException failed) {
       if (failed.getCause() instanceof SendException unconfirmed) {
-        return unconfirmed(unconfirmed);
+        return reportUnconfirmed(unconfirmed);
       }
       throw failed;
     }
   }
 
-  private Message message() {
+  private Message buildMessage() {
     Message message = Message.to(topic).headers(headers);
     message = key == null ? message : message.key(key);
     message = tag == null ? message : message.tag(tag);
     message = id == null ? message : message.id(id);
-    return body == null ? message.body(input()) : message.text(body);
+    return body == null ? message.body(readBodyFromStdin()) : message.text(body);
   }
 
-  private byte[] input() {
+  private byte[] readBodyFromStdin() {
     WrongUsage.requireWithin("--max-mib", maxMib, 1, 1_024);
     return input.read(null, maxMib, "check the input, or raise --max-mib");
   }
 
-  private int confirmed(Receipt receipt) {
+  private int reportConfirmed(Receipt receipt) {
     if (output.isJson()) {
-      output.document(
+      output.printJsonDocument(
           Output.fields(
               "outcome",
               Outcome.CONFIRMED.name(),
@@ -144,9 +144,9 @@ public final class SendCommand extends Subcommand.OnBroker {
     return Exit.FINE;
   }
 
-  private int unconfirmed(SendException failure) {
+  private int reportUnconfirmed(SendException failure) {
     if (output.isJson()) {
-      output.document(
+      output.printJsonDocument(
           Output.fields(
               "outcome",
               failure.outcome().name(),
@@ -157,10 +157,10 @@ public final class SendCommand extends Subcommand.OnBroker {
               "attempts",
               failure.attempts(),
               "reason",
-              output.failure(failure.getMessage())));
+              output.hideSecrets(failure.getMessage())));
     } else {
       output.printStatus(Output.Colour.RED, failure.outcome() + " id " + failure.messageId());
-      output.remark(String.valueOf(failure.getMessage()));
+      output.printRemark(String.valueOf(failure.getMessage()));
     }
     return Exit.FINDINGS;
   }

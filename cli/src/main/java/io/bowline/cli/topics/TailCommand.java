@@ -49,13 +49,13 @@ import picocli.CommandLine.Parameters;
     })
 public final class TailCommand extends Subcommand.OnBroker {
   /** RabbitMQ deletes the queue after 5 min, since unread messages would accumulate. */
-  private static final String EXPIRE_MILLIS = "300000";
+  private static final String QUEUE_EXPIRY_MILLIS = "300000";
 
   /**
    * The prefix of each group that this command reads as, so that it never joins the group of a
    * service.
    */
-  private static final String PREFIX = "bowline-tail-";
+  private static final String GROUP_PREFIX = "bowline-tail-";
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
@@ -65,17 +65,17 @@ public final class TailCommand extends Subcommand.OnBroker {
   @Option(
       names = "--group",
       paramLabel = "GROUP",
-      description = "Reads as group " + PREFIX + "GROUP, and continues where that stopped.")
+      description = "Reads as group " + GROUP_PREFIX + "GROUP, and continues where that stopped.")
   private @Nullable String group;
 
   @Option(names = "--count", paramLabel = "N", description = "Stops after N messages.")
-  private long count = Long.MAX_VALUE;
+  private long maxMessages = Long.MAX_VALUE;
 
   @Option(
       names = "--idle",
       paramLabel = "SPAN",
       description = "Stops with exit status 1 if nothing arrives for this time.")
-  private @Nullable Duration idle;
+  private @Nullable Duration idleTimeout;
 
   @Option(names = "--key", paramLabel = "KEY", description = "Prints only messages with this key.")
   private @Nullable String key;
@@ -87,7 +87,7 @@ public final class TailCommand extends Subcommand.OnBroker {
   private List<String> tags = new ArrayList<>();
 
   @Option(names = "--newest", description = "Skips the messages that exist.")
-  private boolean newest;
+  private boolean fromNewest;
 
   @Option(
       names = "--since",
@@ -99,20 +99,20 @@ public final class TailCommand extends Subcommand.OnBroker {
   @Option(
       names = "--bind",
       description = "On RabbitMQ, binds to a topic exchange that Bowline did not create.")
-  private boolean bind;
+  private boolean bindToForeignExchange;
 
   @Option(names = "--full", description = "Also prints ids, headers and lanes, on several lines.")
-  private boolean full;
+  private boolean printFullMessages;
 
   @Option(
       names = "--bytes",
       paramLabel = "N",
-      defaultValue = MessageView.BYTES,
+      defaultValue = MessageView.DEFAULT_BODY_BYTES,
       description = "Prints up to N bytes of a body, ${DEFAULT-VALUE} by default.")
-  private int bytes;
+  private int maxBodyBytes;
 
-  private final AtomicLong shown = new AtomicLong();
-  private volatile long lastMessage;
+  private final AtomicLong printedCount = new AtomicLong();
+  private volatile long lastMessageNanos;
 
   public TailCommand(Terminal terminal) {
     super(terminal);
@@ -120,38 +120,39 @@ public final class TailCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    WrongUsage.requireWithin("--count", count, 1, Long.MAX_VALUE);
-    WrongUsage.requireWithin("--bytes", bytes, 0, Integer.MAX_VALUE);
-    if (newest && since != null) {
+    WrongUsage.requireWithin("--count", maxMessages, 1, Long.MAX_VALUE);
+    WrongUsage.requireWithin("--bytes", maxBodyBytes, 0, Integer.MAX_VALUE);
+    if (fromNewest && since != null) {
       throw new WrongUsage("Give either --newest or --since");
     }
-    String[] patterns = patterns();
+    String[] patterns = tagPatterns();
     if (group == null && access.kind().equals("rabbitmq")) {
-      access.prefer("queues.expire", EXPIRE_MILLIS);
+      access.setDefaultProperty("queues.expire", QUEUE_EXPIRY_MILLIS);
     }
     try (Bowline bowline = access.connect();
         Stop stop = Stop.atInterrupt()) {
-      String reader = group == null ? PREFIX + UuidV7Ids.system().next() : own(bowline, group);
-      requireHarmless(bowline, reader);
-      lastMessage = System.nanoTime();
+      String reader =
+          group == null ? GROUP_PREFIX + UuidV7Ids.system().next() : toTailGroup(bowline, group);
+      requireSafeBinding(bowline, reader);
+      lastMessageNanos = System.nanoTime();
       ReliableConsumer consumer =
           withStart(bowline.consumer(topic, reader))
               .tags(patterns)
               .concurrency(1)
-              .onGap(gap -> output.remark("LOST: " + gap))
-              .start(message -> take(message, stop));
-      boolean enough = await(stop);
+              .onGap(gap -> output.printRemark("LOST: " + gap))
+              .start(message -> onMessage(message, stop));
+      boolean enough = awaitStopOrIdle(stop);
       consumer.close();
-      output.remark(leftBehind(reader));
+      output.printRemark(describeRemainingGroup(reader));
       return Exit.of(enough);
     }
   }
 
-  private void requireHarmless(Bowline bowline, String reader) {
-    if (!bind
+  private void requireSafeBinding(Bowline bowline, String reader) {
+    if (!bindToForeignExchange
         && bowline.admin() instanceof UnroutedMessages broker
         && broker.newGroupMayTakeUnrouted(topic)
-        && !exists(bowline, reader)) {
+        && !isKnownGroup(bowline, reader)) {
       throw new IllegalStateException(
           "Exchange %s may route by topic, and Bowline did not create it. A queue for this command would also take the messages that no other queue takes, so they would neither return to their senders nor reach an alternate exchange. If every message has a queue anyway, add --bind"
               .formatted(topic));
@@ -162,10 +163,10 @@ public final class TailCommand extends Subcommand.OnBroker {
     if (since != null) {
       return consumer.from(since);
     }
-    return newest ? consumer.fromNewest() : consumer;
+    return fromNewest ? consumer.fromNewest() : consumer;
   }
 
-  private String[] patterns() {
+  private String[] tagPatterns() {
     try {
       return (tags.isEmpty() ? TagFilter.ALL : TagFilter.of(tags))
           .patterns()
@@ -176,27 +177,27 @@ public final class TailCommand extends Subcommand.OnBroker {
   }
 
   /** Whether a group is one that this command reads as. */
-  public static boolean isOwn(String group) {
-    return group.startsWith(PREFIX);
+  public static boolean isTailGroup(String group) {
+    return group.startsWith(GROUP_PREFIX);
   }
 
   /**
    * Returns the prefixed group to read as. The group of another program is refused, since this
    * command could not continue where that one stopped.
    */
-  private String own(Bowline bowline, String name) {
-    if (isOwn(name)) {
+  private String toTailGroup(Bowline bowline, String name) {
+    if (isTailGroup(name)) {
       return name;
     }
-    if (exists(bowline, name)) {
+    if (isKnownGroup(bowline, name)) {
       throw new IllegalStateException(
           "Group %s belongs to another program, which would miss what is printed here. Omit --group, or choose a new name"
               .formatted(name));
     }
-    return PREFIX + name;
+    return GROUP_PREFIX + name;
   }
 
-  private boolean exists(Bowline bowline, String name) {
+  private boolean isKnownGroup(Bowline bowline, String name) {
     try {
       return bowline.admin().knowsGroup(topic, name);
     } catch (TransportException failure) {
@@ -208,55 +209,56 @@ public final class TailCommand extends Subcommand.OnBroker {
   }
 
   /** Waits until the command must stop. Returns false if nothing arrived for the idle timeout. */
-  private boolean await(Stop stop) {
-    while (!stop.isAsked(CHECK_INTERVAL)) {
-      if (idle != null && System.nanoTime() - lastMessage > idle.toNanos()) {
-        output.remark("Nothing arrived for " + Spans.shown(idle));
+  private boolean awaitStopOrIdle(Stop stop) {
+    while (!stop.awaitRequest(CHECK_INTERVAL)) {
+      if (idleTimeout != null && System.nanoTime() - lastMessageNanos > idleTimeout.toNanos()) {
+        output.printRemark("Nothing arrived for " + Spans.shown(idleTimeout));
         return false;
       }
     }
     return true;
   }
 
-  private void take(Received message, Stop stop) {
-    if (shown.get() >= count) {
+  private void onMessage(Received message, Stop stop) {
+    if (printedCount.get() >= maxMessages) {
       throw new Postponed("Enough were shown");
     }
-    lastMessage = System.nanoTime();
+    lastMessageNanos = System.nanoTime();
     if (key != null && !message.key().filter(key::equals).isPresent()) {
       return;
     }
-    show(message);
+    printMessage(message);
     if (output.isBroken()) {
-      stop.ask();
+      stop.request();
       throw new Postponed("It could not be printed");
     }
-    if (shown.incrementAndGet() >= count) {
-      stop.ask();
+    if (printedCount.incrementAndGet() >= maxMessages) {
+      stop.request();
     }
   }
 
-  private void show(Received message) {
-    MessageView view = new MessageView(message, bytes);
+  private void printMessage(Received message) {
+    MessageView view = new MessageView(message, maxBodyBytes);
     if (output.isJson()) {
-      output.message(view, false);
+      output.printMessageJson(view, false);
     } else {
-      output.verbatim(full ? view.page() + "\n" : view.line());
+      output.printVerbatim(printFullMessages ? view.formatPage() + "\n" : view.formatLine());
     }
   }
 
-  private String leftBehind(String reader) {
+  private String describeRemainingGroup(String reader) {
     String removal =
         switch (access.kind()) {
           case "kafka" ->
               "Kafka deletes it after offsets.retention.minutes, or at once with"
                   + " kafka-consumer-groups.sh --delete --group "
-                  + Output.quoted(reader);
+                  + Output.quoteForShell(reader);
           case "rabbitmq" ->
               group == null
                   ? "RabbitMQ deletes its queues in 5 minutes"
                   : "Its queues store messages until you delete them: rabbitmqctl delete_queue";
-          case "rocketmq" -> "Delete it with mqadmin deleteSubGroup -g " + Output.quoted(reader);
+          case "rocketmq" ->
+              "Delete it with mqadmin deleteSubGroup -g " + Output.quoteForShell(reader);
           default -> "No other program uses it";
         };
     return "Group %s of topic %s remains. %s".formatted(reader, topic, removal);

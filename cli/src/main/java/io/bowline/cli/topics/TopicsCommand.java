@@ -49,7 +49,7 @@ public final class TopicsCommand extends Subcommand.OnBroker {
 
   /** A listed topic. Its lanes or groups are null if the broker has refused to name them. */
   private record Topic(String name, @Nullable Integer lanes, @Nullable List<String> groups) {
-    Map<String, @Nullable Object> json() {
+    Map<String, @Nullable Object> toJson() {
       return Output.fields("topic", name, "lanes", lanes, "groups", groups);
     }
   }
@@ -64,25 +64,30 @@ public final class TopicsCommand extends Subcommand.OnBroker {
     try (Bowline bowline = access.connect()) {
       List<String> all = names.isEmpty() ? bowline.admin().topics() : names;
       topics =
-          all.stream().distinct().sorted().map(name -> describe(bowline.admin(), name)).toList();
+          all.stream()
+              .distinct()
+              .sorted()
+              .map(name -> describeTopic(bowline.admin(), name))
+              .toList();
     }
-    output.result(
+    output.printResult(
         Output.fields(
-            "topics", topics.stream().map(Topic::json).toList(),
-            "unchecked", output.unchecked(unchecked)),
-        () -> print(topics));
-    output.notChecked(unchecked);
+            "topics", topics.stream().map(Topic::toJson).toList(),
+            "unchecked", output.uncheckedToJson(unchecked)),
+        () -> printTopics(topics));
+    output.printUnchecked(unchecked);
     return Exit.of(unchecked.isEmpty());
   }
 
-  private Topic describe(BrokerAdmin admin, String name) {
-    Integer lanes = unlessRefused("topic " + name, () -> lanes(admin, name));
+  private Topic describeTopic(BrokerAdmin admin, String name) {
+    Integer lanes = queryOrRecordRefusal("topic " + name, () -> readLaneCount(admin, name));
     return lanes == null
         ? new Topic(name, null, null)
-        : new Topic(name, lanes, unlessRefused("the groups of " + name, () -> admin.groups(name)));
+        : new Topic(
+            name, lanes, queryOrRecordRefusal("the groups of " + name, () -> admin.groups(name)));
   }
 
-  private static int lanes(BrokerAdmin admin, String topic) {
+  private static int readLaneCount(BrokerAdmin admin, String topic) {
     Provisioning found = admin.plan(TopicSpec.of(topic));
     if (found.parts().get(0).state() == Provisioning.Part.State.MISSING) {
       throw new TransportException(Verdict.REFUSED, "it does not exist");
@@ -94,27 +99,27 @@ public final class TopicsCommand extends Subcommand.OnBroker {
    * Runs a query, and returns null if the broker refuses it. A broker that does not answer ends the
    * command, since otherwise each topic would wait for it.
    */
-  private <T> @Nullable T unlessRefused(String what, Supplier<T> question) {
+  private <T> @Nullable T queryOrRecordRefusal(String what, Supplier<T> question) {
     try {
       return question.get();
     } catch (TransportException failure) {
       if (failure.verdict() != Verdict.REFUSED) {
         throw failure;
       }
-      Failures.trace(failure);
+      Failures.logStackTrace(failure);
       unchecked.add(new Unchecked(what, String.valueOf(failure.getMessage())));
       return null;
     }
   }
 
-  private void print(List<Topic> topics) {
+  private void printTopics(List<Topic> topics) {
     Table table = new Table("TOPIC", "LANES", "GROUPS");
     for (Topic topic : topics) {
       String groups =
           topic.groups == null
               ? "?"
               : topic.groups.isEmpty() ? "-" : String.join(" ", topic.groups);
-      table.row(topic.name, topic.lanes == null ? "?" : topic.lanes, groups);
+      table.addRow(topic.name, topic.lanes == null ? "?" : topic.lanes, groups);
     }
     if (!topics.isEmpty()) {
       output.print(table);

@@ -39,15 +39,15 @@ final class Use {
       names = "--keeps-sent",
       paramLabel = "SPAN",
       description = "How long the outbox keeps sent messages.")
-  private @Nullable Duration keepsSent;
+  private @Nullable Duration sentRetention;
 
-  Audited of(String topic) {
+  Audited toAudited(String topic) {
     return new Audited(
         topic,
         groups,
         Optional.ofNullable(deadLetters),
         Optional.ofNullable(parking),
         Optional.ofNullable(dedupeWindow),
-        Optional.ofNullable(keepsSent));
+        Optional.ofNullable(sentRetention));
   }
 }

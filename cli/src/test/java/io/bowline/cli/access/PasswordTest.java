@@ -19,7 +19,8 @@ final class PasswordTest {
 
   @Test
   void anyCharacterArrives() {
-    String address = FROM_VARIABLE.in("rabbitmq://me@h1:5672,h2/vhost?heartbeat=5", false);
+    String address =
+        FROM_VARIABLE.addToAddress("rabbitmq://me@h1:5672,h2/vhost?heartbeat=5", false);
     BrokerAddress parsed = BrokerAddress.parse(address);
     assertEquals(Optional.of("a b/?#@:%+,ü"), parsed.password());
     assertEquals(Optional.of("me"), parsed.user());
@@ -30,20 +31,22 @@ final class PasswordTest {
   @Test
   void anAddressWithoutUserOrWithPasswordStaysAsItIs() {
     for (String address : new String[] {"kafka://host:9092?a=b", "kafka://me:mine@host"}) {
-      assertEquals(address, FROM_VARIABLE.in(address, false));
+      assertEquals(address, FROM_VARIABLE.addToAddress(address, false));
     }
   }
 
   @Test
   void onRedisAPasswordNeedsNoUser() {
-    assertEquals("redis://:s@h:6379/1", new Password("s", true).in("redis://h:6379/1", true));
+    assertEquals(
+        "redis://:s@h:6379/1", new Password("s", true).addToAddress("redis://h:6379/1", true));
   }
 
   @Test
   void oneFromAFileThatIsOfNoUseIsRefused() {
     Password demanded = new Password("s3cret", true);
     for (String address : new String[] {"kafka://host:9092", "kafka://me:mine@host"}) {
-      var refused = assertThrows(IllegalArgumentException.class, () -> demanded.in(address, false));
+      var refused =
+          assertThrows(IllegalArgumentException.class, () -> demanded.addToAddress(address, false));
       assertFalse(refused.toString().contains("s3cret"));
     }
   }
@@ -51,21 +54,21 @@ final class PasswordTest {
   @Test
   void aFileEndsWithItsLine(@TempDir Path folder) throws IOException {
     Path file = Files.writeString(folder.resolve("password"), " s3cret \n");
-    assertEquals(" s3cret ", Password.of(file, "other").orElseThrow().text());
+    assertEquals(" s3cret ", Password.read(file, "other").orElseThrow().text());
   }
 
   @Test
   void aFileThatIsNotThereOrEmptyIsRefused(@TempDir Path folder) throws IOException {
     Path empty = Files.createFile(folder.resolve("empty"));
     for (Path file : new Path[] {empty, folder.resolve("none")}) {
-      assertThrows(IllegalArgumentException.class, () -> Password.of(file, null));
+      assertThrows(IllegalArgumentException.class, () -> Password.read(file, null));
     }
   }
 
   @Test
   void nothingIsSaidAndNothingIsGiven() {
-    assertTrue(Password.of(null, null).isEmpty());
-    assertTrue(Password.of(null, "").isEmpty());
+    assertTrue(Password.read(null, null).isEmpty());
+    assertTrue(Password.read(null, "").isEmpty());
     assertFalse(FROM_VARIABLE.toString().contains("a b"));
   }
 }

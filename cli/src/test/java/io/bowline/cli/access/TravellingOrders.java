@@ -65,7 +65,7 @@ public final class TravellingOrders implements AutoCloseable {
 
   /** Sends three messages of a key, each to another lane as the topic grows; returns the key. */
   public String sendWhileGrowing() {
-    String key = GrowingTopic.SLOW;
+    String key = GrowingTopic.SLOW_KEY;
     send(key, "first");
     bowline.admin().grow(topic, 4, Duration.ZERO, (growth, left) -> {});
     send(key, "second");

@@ -48,10 +48,10 @@ final class TypedSettingsTest {
     String mark = marked ? "\ufeff" : "";
     for (String end : List.of("\n", "\r\n", "\r", "\r\n\r\n", "")) {
       Files.writeString(file, mark + "grün" + end, charset);
-      assertEquals("grün", Password.of(file, null).orElseThrow().text());
+      assertEquals("grün", Password.read(file, null).orElseThrow().text());
 
       Files.writeString(file, mark + "a=grün" + end, charset);
-      assertEquals(Map.of("a", "grün"), TextFiles.properties(file));
+      assertEquals(Map.of("a", "grün"), TextFiles.readProperties(file));
     }
   }
 
@@ -59,7 +59,7 @@ final class TypedSettingsTest {
   void aLineIsContinuedDespiteBlanksAfterItsBackslash() throws IOException {
     Path file = Files.writeString(folder.resolve("file"), "a=one \\ \r\n  two\r\nb=end\\ \r\n");
 
-    assertEquals(Map.of("a", "one two", "b", "end "), TextFiles.properties(file));
+    assertEquals(Map.of("a", "one two", "b", "end "), TextFiles.readProperties(file));
   }
 
   @ParameterizedTest
@@ -69,7 +69,8 @@ final class TypedSettingsTest {
     Path file = Files.writeString(folder.resolve("file"), text.repeat(times));
 
     String refused =
-        assertThrows(IllegalArgumentException.class, () -> TextFiles.properties(file)).toString();
+        assertThrows(IllegalArgumentException.class, () -> TextFiles.readProperties(file))
+            .toString();
 
     assertTrue(refused.contains(cause) && refused.contains(file.toString()), refused);
   }
@@ -113,7 +114,7 @@ final class TypedSettingsTest {
     secrets.addArguments(List.of(form.formatted("AMQP://me:s3cret@h")));
 
     assertEquals(clean, Shell.run("gaps", form.formatted("JDBC:H2:mem:"), "orders", "billing"));
-    assertEquals("***", secrets.hiddenIn("s3cret"));
+    assertEquals("***", secrets.hideIn("s3cret"));
   }
 
   @Test

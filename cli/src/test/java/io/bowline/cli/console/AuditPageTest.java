@@ -19,7 +19,7 @@ final class AuditPageTest {
     Finding passed = Finding.Check.critical("replicas", "topic beans").pass("3", "It is safe.");
     TopicAudit beans = new TopicAudit("beans", Durability.LOCAL, List.of(passed));
     Map<String, Object> tile =
-        AuditPage.verdict(new AuditReport("broker", List.of(beans)), allTopics);
+        AuditPage.verdictTile(new AuditReport("broker", List.of(beans)), allTopics);
     assertEquals(verdict, tile.get("value"));
     assertEquals(level, tile.get("level"));
   }

@@ -41,7 +41,7 @@ final class LettersTest {
         "LOST: up to 50 dead letters in lane 2, by RETENTION: why", printed.toString().strip());
     assertEquals(
         List.of(Map.of("lane", 2, "cause", "RETENTION", "messages", 50L, "detail", "why")),
-        Letters.losses(report.losses()));
+        Letters.lossesToJson(report.losses()));
   }
 
   @Test

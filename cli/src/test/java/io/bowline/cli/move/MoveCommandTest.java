@@ -200,7 +200,8 @@ final class MoveCommandTest {
     awaitSent();
     assertSays(Exit.FINDINGS, "the relays stay held", move("--wait=1ms"));
     PlacementStore records = outbox.placements().orElseThrow();
-    Patience.until("the relay has left", () -> records.relays().equals(Map.of("shop", 0L)));
+    Patience.until(
+        "the relay has left", () -> records.countRelaysByOutbox().equals(Map.of("shop", 0L)));
     assertTrue(relay.health().toString().contains("is being moved"));
     order("orders", "2");
 
@@ -222,9 +223,9 @@ final class MoveCommandTest {
     proof.watchArrivals();
     billing(old);
     send(old, "anna", "1");
-    Patience.until("it is finished", () -> proof.unfinished(true).isEmpty());
-    assertTrue(proof.arrivals().isPresent());
-    assertTrue(proof.arrivals().isEmpty());
+    Patience.until("it is finished", () -> proof.findUnfinishedGroups(true).isEmpty());
+    assertTrue(proof.findNewArrivals().isPresent());
+    assertTrue(proof.findNewArrivals().isEmpty());
   }
 
   @Test
@@ -285,7 +286,7 @@ final class MoveCommandTest {
     order("refunds", "2");
     awaitSent();
     relay.close();
-    var before = outbox.placements().orElseThrow().all();
+    var before = outbox.placements().orElseThrow().readAll();
 
     assertSays(Exit.FINDINGS, "and no consumer", move("refunds", "--dry-run"));
     assertSays(
@@ -298,7 +299,7 @@ final class MoveCommandTest {
     assertSays(
         Exit.USAGE, "the same broker", Shell.run("move", from, address("alias", "old"), "orders"));
 
-    assertEquals(before, outbox.placements().orElseThrow().all());
+    assertEquals(before, outbox.placements().orElseThrow().readAll());
     assertEquals(List.of(), fresh.admin().topics());
   }
 
@@ -390,7 +391,8 @@ final class MoveCommandTest {
         () -> billing.health().reason().matches("it waits.*another cluster.*restart.*"),
         billing::health);
     PlacementStore records = outbox.placements().orElseThrow();
-    Patience.until("the relay has left", () -> records.relays().equals(Map.of("shop", 0L)));
+    Patience.until(
+        "the relay has left", () -> records.countRelaysByOutbox().equals(Map.of("shop", 0L)));
     assertTrue(relay.health().toString().contains("another cluster"));
   }
 
@@ -448,7 +450,7 @@ final class MoveCommandTest {
   @Test
   void bothBrokersCanBeAllowedBeforeAGroupHasARecord() {
     assertSays(Exit.FINE, "would continue", move("--keep-both", "--group=billing", "--dry-run"));
-    assertEquals(List.of(), outbox.placements().orElseThrow().all());
+    assertEquals(List.of(), outbox.placements().orElseThrow().readAll());
     assertSays(Exit.FINE, "on any broker", move("--keep-both", "--group=billing"));
     try (JdbcInbox first = separateInbox();
         JdbcInbox second = separateInbox()) {
@@ -524,7 +526,9 @@ final class MoveCommandTest {
     awaitHandled("1");
     Patience.until("it is idle", () -> old.admin().backlog("orders", "billing").messages() == 0);
     JdbcSchema.of(copy).create();
-    records(database).all().forEach(one -> records(copy).replace(null, one.with(recorded)));
+    records(database)
+        .readAll()
+        .forEach(one -> records(copy).replace(null, one.withRollCall(recorded)));
     return store + "-copy";
   }
 
@@ -532,14 +536,14 @@ final class MoveCommandTest {
   @ValueSource(strings = {"", "&anonymous=true"})
   void aMoveByACopiedStoreIsRefusedAndChangesNothing(String limits) {
     String staging = copyOfProduction(RollCall.READY);
-    List<Placement> before = records(copy).all();
+    List<Placement> before = records(copy).readAll();
 
     Result refused = moveFrom(from + limits, staging, "--timeout=1s");
 
     assertSays(Exit.FINDINGS, "If that store is a copy", refused);
     assertEquals(1, letters(old));
     assertEquals(List.of(), fresh.admin().topics());
-    assertEquals(before, records(copy).all());
+    assertEquals(before, records(copy).readAll());
   }
 
   @Test
@@ -552,8 +556,8 @@ final class MoveCommandTest {
   @Test
   void consumersOfAnEarlierVersionShowTheirStoreByLeaving() {
     billing(old);
-    Placement recorded = records(database).all().get(0);
-    records(database).replace(recorded, recorded.with(RollCall.UNSUPPORTED));
+    Placement recorded = records(database).readAll().get(0);
+    records(database).replace(recorded, recorded.withRollCall(RollCall.UNSUPPORTED));
     assertSays(Exit.FINE, "Moved orders", move());
   }
 
@@ -719,7 +723,7 @@ final class MoveCommandTest {
     awaitSent();
     Patience.until("the consumer waits", () -> before.health().reason().startsWith("it waits"));
     assertTrue(oldRelay.health().toString().contains("has started there later"));
-    assertTrue(records(database).all().stream().allMatch(one -> one.isOn(identity(mirror))));
+    assertTrue(records(database).readAll().stream().allMatch(one -> one.isOn(identity(mirror))));
   }
 
   private static BrokerIdentity identity(Bowline of) {
@@ -797,7 +801,8 @@ final class MoveCommandTest {
 
     assertSays(Exit.FINDINGS, "which has no consumer", waited);
     assertTrue(
-        records(database).all().stream().allMatch(one -> one.state() == Placement.State.SETTLED));
+        records(database).readAll().stream()
+            .allMatch(one -> one.state() == Placement.State.SETTLED));
   }
 
   @Test

@@ -294,14 +294,15 @@ final class MoveServersIT {
         ReliableProducer producer = old.producer("till").open()) {
       old.admin().ensure(spec);
       DrainProof proof = new DrainProof(Broker.of(old), spec);
-      assertEquals(List.of(), proof.unfinished(false));
-      assertTrue(proof.arrivals().isEmpty());
+      assertEquals(List.of(), proof.findUnfinishedGroups(false));
+      assertTrue(proof.findNewArrivals().isEmpty());
 
       producer.send(Message.to(topic).key("anna").text("1")).join();
 
       Patience.until(
           "the sender is named",
-          () -> !proof.unfinished(false).isEmpty() && proof.arrivals().isPresent());
+          () ->
+              !proof.findUnfinishedGroups(false).isEmpty() && proof.findNewArrivals().isPresent());
     }
   }
 }

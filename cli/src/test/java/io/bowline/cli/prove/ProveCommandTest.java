@@ -80,13 +80,13 @@ final class ProveCommandTest {
     secrets.addArguments(List.of(nowhere));
     Report report = new Report(secrets, Map.of(), "rabbitmq", false);
     String text = "<b>s3cret-word";
-    report.event(text);
-    report.incomplete(text);
-    report.leftBehind(text);
-    report.version("database", "<b>");
-    String page = report.page();
+    report.addEvent(text);
+    report.markIncomplete(text);
+    report.addCleanupFailure(text);
+    report.addVersion("database", "<b>");
+    String page = report.toHtml();
     assertEquals(3, Pattern.compile("&lt;b&gt;\\*\\*\\*").matcher(page).results().count());
     assertFalse(Pattern.compile("<b>|s3cret|src=|href=|url\\(").matcher(page).find(), page);
-    assertFalse(report.fields().toString().contains("s3cret"));
+    assertFalse(report.toJson().toString().contains("s3cret"));
   }
 }

@@ -51,15 +51,15 @@ final class VerdictTest {
 
   private void ran(String moreEntries) throws IOException {
     Files.write(ledger, List.of((RUN + ", " + moreEntries).split(", ")));
-    checker.follow();
+    checker.readNewEntries();
   }
 
   private void effects(long... messages) {
-    LongStream.of(messages).forEach(checker::effect);
+    LongStream.of(messages).forEach(checker::recordEffect);
   }
 
   private void stored(long... messages) {
-    LongStream.of(messages).forEach(checker::stored);
+    LongStream.of(messages).forEach(checker::recordStored);
   }
 
   private void audited(Fact<Duration> retention, Finding... findings) {
@@ -68,7 +68,7 @@ final class VerdictTest {
 
   /** The verdict, and the promises that are not kept. */
   private String verdict() throws IOException {
-    limits.excuse(checker, READ_AT);
+    limits.reportRemovableMessages(checker, READ_AT);
     report.judge(checker, sentence -> {});
     List<String> words = new ArrayList<>(List.of(json().get("verdict").asText()));
     for (JsonNode check : json().get("checks")) {
@@ -80,12 +80,12 @@ final class VerdictTest {
   }
 
   private JsonNode json() {
-    return new ObjectMapper().valueToTree(report.fields());
+    return new ObjectMapper().valueToTree(report.toJson());
   }
 
   private void assertSays(String field, String text) {
     assertTrue(json().get(field).toString().contains(text), json().get(field)::toString);
-    assertTrue(report.page().contains(text), report::page);
+    assertTrue(report.toHtml().contains(text), report::toHtml);
   }
 
   @Test
@@ -130,7 +130,7 @@ final class VerdictTest {
     ran("");
     effects(0, 1);
     stored(0, 1);
-    checker.cannotCheck("The right is missing", promise);
+    checker.recordMissingEvidence("The right is missing", promise);
     assertEquals("INCONCLUSIVE " + promise + "=UNCHECKED", verdict());
     assertSays("unchecked", "The right is missing");
   }
@@ -141,7 +141,7 @@ final class VerdictTest {
     effects(0, 1);
     stored(1);
     assertEquals("BROKEN STORED=BROKEN", verdict());
-    assertTrue(report.page().contains("may include handled messages"));
+    assertTrue(report.toHtml().contains("may include handled messages"));
   }
 
   /** As on RabbitMQ, where the late group has queues of its own. */
@@ -157,7 +157,7 @@ final class VerdictTest {
   void anUnreadLateGroupProvesNeitherALossNorAFalseGap() throws IOException {
     ran("60000 member-1 GAP 9 0 1 1");
     effects(0, 1);
-    checker.cannotCheck("The broker is away", Promise.STORED);
+    checker.recordMissingEvidence("The broker is away", Promise.STORED);
     assertEquals("INCONCLUSIVE GAPS_REAL=UNCHECKED STORED=UNCHECKED", verdict());
   }
 
@@ -166,7 +166,7 @@ final class VerdictTest {
     ran("60000 sender-1 INTENDED 2 7, 60000 sender-1 CONFIRMED 2");
     effects(0, 1);
     stored(0, 1, 2);
-    checker.waits(2);
+    checker.recordWaiting(2);
     assertEquals("INCONCLUSIVE", verdict());
     assertSays("incomplete", "its backlog was still 1");
   }
@@ -190,7 +190,7 @@ final class VerdictTest {
 
   @Test
   void failuresThatHaveEndedAreClean() throws IOException {
-    checker.restarted("member-1");
+    checker.onRestarted("member-1");
     ran(
         "9000 sender-2 INTENDED 2 8, 9000 sender-2 REJECTED 2, 20000 sender-2 INTENDED 4 6, "
             + "20000 sender-2 ROLLED_BACK 4, 20000 member-1 READY");
@@ -202,7 +202,7 @@ final class VerdictTest {
   @Test
   void aProcessThatCannotStartAgainIsInconclusive() throws IOException {
     ran("");
-    checker.restarted("sender-1");
+    checker.onRestarted("sender-1");
     effects(0, 1);
     stored(0, 1);
     assertEquals("INCONCLUSIVE", verdict());
@@ -246,8 +246,8 @@ final class VerdictTest {
     ran("");
     effects(0, 1);
     stored(0, 1);
-    limits.auditFailed("It timed out");
-    report.notChecked("the settings", "It timed out");
+    limits.onAuditFailed("It timed out");
+    report.addUnchecked("the settings", "It timed out");
     assertEquals("CLEAN", verdict());
     assertSays("unchecked", "It timed out");
   }

@@ -13,37 +13,37 @@ import org.junit.jupiter.api.Test;
 final class MessageViewTest {
   @Test
   void textIsShownAsText() {
-    assertEquals("user-7\tzwölf", view("zwölf".getBytes(UTF_8), 100).line());
+    assertEquals("user-7\tzwölf", view("zwölf".getBytes(UTF_8), 100).formatLine());
   }
 
   @Test
   void binaryDataIsShownInHexadecimal() {
-    assertEquals("user-7\t00ff", view(new byte[] {0, (byte) 0xff}, 100).line());
-    assertEquals("hex", view(new byte[] {0, 1}, 100).json().get("encoding"));
+    assertEquals("user-7\t00ff", view(new byte[] {0, (byte) 0xff}, 100).formatLine());
+    assertEquals("hex", view(new byte[] {0, 1}, 100).toJson().get("encoding"));
   }
 
   /** A terminal would obey it. */
   @Test
   void noEscapeSequenceComesThrough() {
-    String page = view("\u001b[2J".getBytes(UTF_8), 100).page();
+    String page = view("\u001b[2J".getBytes(UTF_8), 100).formatPage();
     assertFalse(page.contains("\u001b"), page);
-    assertEquals("a\\x1bb", Output.harmless("a\u001bb"));
+    assertEquals("a\\x1bb", Output.escapeControls("a\u001bb"));
   }
 
   @Test
   void aWordOfASuggestedCommandIsQuoted() {
-    assertEquals("bowline-tail-1", Output.quoted("bowline-tail-1"));
-    assertEquals("'a; $x'\\''s'", Output.quoted("a; $x's"));
+    assertEquals("bowline-tail-1", Output.quoteForShell("bowline-tail-1"));
+    assertEquals("'a; $x'\\''s'", Output.quoteForShell("a; $x's"));
   }
 
   @Test
   void aCutWithinACharacterLeavesTextText() {
     byte[] body = "äää".getBytes(UTF_8);
     MessageView cut = view(body, 3);
-    assertEquals("user-7\tä…", cut.line());
-    assertEquals(true, cut.json().get("cut"));
-    assertEquals(6, cut.json().get("bytes"));
-    assertTrue(cut.page().contains("6 bytes, the first 3"), cut.page());
+    assertEquals("user-7\tä…", cut.formatLine());
+    assertEquals(true, cut.toJson().get("cut"));
+    assertEquals(6, cut.toJson().get("bytes"));
+    assertTrue(cut.formatPage().contains("6 bytes, the first 3"), cut.formatPage());
   }
 
   private static MessageView view(byte[] body, int bytes) {

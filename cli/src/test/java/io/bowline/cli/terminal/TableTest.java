@@ -12,27 +12,28 @@ final class TableTest {
   @Test
   void keysThatDifferInSpacesAtTheirEndsLookDifferent() {
     Table table = new Table("KEY");
-    List.of("", " ", "a", "a ", " a", "a\u00a0", "\"a \"", "a b").forEach(table::row);
+    List.of("", " ", "a", "a ", " a", "a\u00a0", "\"a \"", "a b").forEach(table::addRow);
     assertEquals(
         List.of("\"\"", "\" \"", "a", "\"a \"", "\" a\"", "\"a\u00a0\"", "\"\"a \"\"", "a b"),
-        table.rows().lines().toList());
+        table.formatWithoutHeading().lines().toList());
   }
 
   @Test
   void aHyphenAsAKeyDiffersFromNoKey() {
-    Table table = new Table("KEY").row("-").row(Optional.of("-")).row(Optional.empty());
-    assertEquals(List.of("\"-\"", "\"-\"", "-"), table.rows().lines().toList());
+    Table table = new Table("KEY").addRow("-").addRow(Optional.of("-")).addRow(Optional.empty());
+    assertEquals(List.of("\"-\"", "\"-\"", "-"), table.formatWithoutHeading().lines().toList());
   }
 
   @Test
   void otherColumnsKeepIndentsAndEmptyCells() {
-    assertEquals("  lane 0", new Table("GROUP", "OLDEST").row("  lane 0", "").rows());
+    assertEquals(
+        "  lane 0", new Table("GROUP", "OLDEST").addRow("  lane 0", "").formatWithoutHeading());
   }
 
   @Test
   void aLongCellIsCompleteAndWidensOnlyItsOwnRow() {
     String key = "k".repeat(5000);
-    Table table = new Table("KEY", "N").row(key, 1).row("anna", 2);
+    Table table = new Table("KEY", "N").addRow(key, 1).addRow("anna", 2);
     assertEquals("KEY   N\n" + key + "  1\nanna  2", table.toString());
   }
 }

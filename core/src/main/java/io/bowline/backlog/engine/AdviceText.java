@@ -18,23 +18,23 @@ final class AdviceText {
   private final Team team;
   private final Duration drainWithin;
   private final BacklogRates.Rates rates;
-  private final String heldByBroker;
-  private final Optional<String> growable;
+  private final String brokerHoldReason;
+  private final Optional<String> growableTopic;
 
   AdviceText(
       Team team,
       Duration drainWithin,
       BacklogRates.Rates rates,
-      String heldByBroker,
-      Optional<String> growable) {
-    this.growable = growable;
-    this.heldByBroker = heldByBroker;
+      String brokerHoldReason,
+      Optional<String> growableTopic) {
+    this.growableTopic = growableTopic;
+    this.brokerHoldReason = brokerHoldReason;
     this.team = team;
     this.drainWithin = drainWithin;
     this.rates = rates;
   }
 
-  String of(Limit limit, OptionalInt workers, OptionalInt members, OptionalInt lanes) {
+  String describe(Limit limit, OptionalInt workers, OptionalInt members, OptionalInt lanes) {
     if (limit == Limit.UNKNOWN) {
       return "It was not measured for long enough to say what would help: the log says so later.";
     }
@@ -45,20 +45,23 @@ final class AdviceText {
             rates.growth() > 0 ? "grows" : "shrinks",
             Math.abs(rates.growth()))
         + switch (limit) {
-          case NONE -> "It drains within " + Durations.words(drainWithin) + " as it goes.";
-          case WORKERS -> "All workers are busy. " + ways(workers, members, lanes);
-          case LANES -> "Workers wait for messages. " + ways(workers, members, lanes);
-          case KEYS -> keys();
-          case HELD_BACK -> heldBack();
+          case NONE -> "It drains within " + Durations.format(drainWithin) + " as it goes.";
+          case WORKERS ->
+              "All workers are busy. " + describeScalingOptions(workers, members, lanes);
+          case LANES ->
+              "Workers wait for messages. " + describeScalingOptions(workers, members, lanes);
+          case KEYS -> describeKeyBottleneck();
+          case HELD_BACK -> describeHoldReason();
           case STANDSTILL ->
               "Nothing is acknowledged, so more workers or members would not help: see health().";
           case UNKNOWN -> "";
         };
   }
 
-  private String ways(OptionalInt workers, OptionalInt members, OptionalInt lanes) {
+  private String describeScalingOptions(
+      OptionalInt workers, OptionalInt members, OptionalInt lanes) {
     List<String> ways = new ArrayList<>();
-    workers.ifPresent(more -> ways.add(workers(more)));
+    workers.ifPresent(more -> ways.add(describeMoreWorkers(more)));
     members.ifPresent(
         more -> {
           if (more > 0 && lanes.isEmpty()) {
@@ -67,32 +70,32 @@ final class AdviceText {
         });
     String now =
         ways.isEmpty()
-            ? "Members alone cannot drain it within " + Durations.words(drainWithin) + "."
+            ? "Members alone cannot drain it within " + Durations.format(drainWithin) + "."
             : "To drain it within "
-                + Durations.words(drainWithin)
+                + Durations.format(drainWithin)
                 + " takes "
                 + String.join(", or ", ways)
                 + ".";
-    return lanes.isEmpty() ? now : now + beyondLanes(members.orElse(0), lanes.getAsInt());
+    return lanes.isEmpty() ? now : now + describeLaneShortage(members.orElse(0), lanes.getAsInt());
   }
 
-  private String beyondLanes(int moreMembers, int needed) {
+  private String describeLaneShortage(int moreMembers, int needed) {
     return " It would take %s members, but the topic has %s lanes, and no more members get work."
             .formatted(needed, team.lanes())
         + (moreMembers > 0 ? " %s more members, batches".formatted(moreMembers) : " Batches")
         + " and shedding help now. More lanes do not drain what is stored; "
-        + moreLanes(needed);
+        + describeHowToAddLanes(needed);
   }
 
-  private String moreLanes(int needed) {
+  private String describeHowToAddLanes(int needed) {
     int factor = Math.min((needed - 1) / team.lanes() + 1, TopicSpec.MAX_LANES / team.lanes());
-    return growable.isEmpty() || factor < 2
+    return growableTopic.isEmpty() || factor < 2
         ? "for later messages they need a new topic."
         : "for later messages: bowline grow ADDRESS %s --lanes %s"
-            .formatted(growable.get(), factor * team.lanes());
+            .formatted(growableTopic.get(), factor * team.lanes());
   }
 
-  private String workers(int more) {
+  private String describeMoreWorkers(int more) {
     if (team.members() == 0) {
       return more + " more workers over all members (concurrency)";
     }
@@ -101,7 +104,7 @@ final class AdviceText {
         .formatted(each, team.concurrency(), team.members());
   }
 
-  private String keys() {
+  private String describeKeyBottleneck() {
     return String.format(
         Locale.ROOT,
         "Messages wait behind earlier ones of their keys: there are %.0f in memory with %.0f keys,"
@@ -112,14 +115,14 @@ final class AdviceText {
         100 * rates.ofOneKey());
   }
 
-  private String heldBack() {
-    if (!heldByBroker.isEmpty()) {
-      return "The broker holds messages back: " + heldByBroker + ".";
+  private String describeHoldReason() {
+    if (!brokerHoldReason.isEmpty()) {
+      return "The broker holds messages back: " + brokerHoldReason + ".";
     }
     if (!team.heldBack().isEmpty()) {
       return "No handler is called: " + team.heldBack() + ".";
     }
-    return rates.served() >= BacklogAdvisor.BUSY * team.perSecond()
+    return rates.served() >= BacklogAdvisor.BUSY_FRACTION * team.perSecond()
         ? "The rate limit of " + team.perSecond() + " a second holds messages back."
         : "Messages wait in memory while few handlers are running: for a retry, if they failed.";
   }

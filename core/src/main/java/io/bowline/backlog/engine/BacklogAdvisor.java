@@ -17,37 +17,37 @@ import java.util.OptionalInt;
  */
 public final class BacklogAdvisor {
   /** The average share of busy workers from which all count as busy. */
-  static final double BUSY = 0.75;
+  static final double BUSY_FRACTION = 0.75;
 
   /**
    * The average number of messages in memory for each key from which messages are assumed to wait
    * for others of their key.
    */
-  static final double CROWDED = 2;
+  static final double CROWDED_MESSAGES_PER_KEY = 2;
 
   /** The highest number of additional workers or members that is ever advised. */
-  static final int MOST = 1_000_000;
+  static final int MAX_ADVISED_COUNT = 1_000_000;
 
-  private final long messages;
+  private final long backlogMessages;
   private final BacklogRates.Rates rates;
   private final Team team;
   private final Duration drainWithin;
-  private final String heldByBroker;
-  private final Optional<String> growable;
+  private final String brokerHoldReason;
+  private final Optional<String> growableTopic;
 
   private BacklogAdvisor(
-      long messages,
+      long backlogMessages,
       BacklogRates.Rates rates,
       Team team,
       Duration drainWithin,
-      String heldByBroker,
-      Optional<String> growable) {
-    this.growable = growable;
-    this.messages = messages;
+      String brokerHoldReason,
+      Optional<String> growableTopic) {
+    this.growableTopic = growableTopic;
+    this.backlogMessages = backlogMessages;
     this.rates = rates;
     this.team = team;
     this.drainWithin = drainWithin;
-    this.heldByBroker = heldByBroker;
+    this.brokerHoldReason = brokerHoldReason;
   }
 
   /**
@@ -63,21 +63,21 @@ public final class BacklogAdvisor {
       Optional<String> growable) {
     if (!view.isKnown()) {
       BacklogRates.Rates unseen = new BacklogRates.Rates(Double.NaN, rates.served(), 0, 0, 0, 0);
-      return new BacklogAdvisor(0, unseen, team, drainWithin, "", growable).advice();
+      return new BacklogAdvisor(0, unseen, team, drainWithin, "", growable).computeAdvice();
     }
     return new BacklogAdvisor(
             view.messages().orElse(0), rates, team, drainWithin, view.heldBack(), growable)
-        .advice();
+        .computeAdvice();
   }
 
-  private BacklogAdvice advice() {
-    Limit limit = limit();
+  private BacklogAdvice computeAdvice() {
+    Limit limit = findBottleneck();
     OptionalInt workers =
-        limit == Limit.WORKERS ? OptionalInt.of(moreWorkers()) : OptionalInt.empty();
+        limit == Limit.WORKERS ? OptionalInt.of(additionalWorkersNeeded()) : OptionalInt.empty();
     OptionalInt members = OptionalInt.empty();
     OptionalInt lanes = OptionalInt.empty();
     if (limit == Limit.WORKERS || limit == Limit.LANES) {
-      int more = ceiling(missing() / rates.served());
+      int more = roundUpCapped(throughputShortfallPerSecond() / rates.served());
       int free = team.lanes() == 0 ? more : Math.max(0, team.lanes() - team.members());
       members = OptionalInt.of(Math.min(more, free));
       lanes = more > free ? OptionalInt.of(team.members() + more) : OptionalInt.empty();
@@ -86,25 +86,25 @@ public final class BacklogAdvisor {
     return new BacklogAdvice(
         Math.max(0, rates.growth() + served),
         served,
-        drainsIn(),
+        estimateDrainTime(),
         limit,
         workers,
         members,
         lanes,
-        new AdviceText(team, drainWithin, rates, heldByBroker, growable)
-            .of(limit, workers, members, lanes));
+        new AdviceText(team, drainWithin, rates, brokerHoldReason, growableTopic)
+            .describe(limit, workers, members, lanes));
   }
 
-  private Limit limit() {
+  private Limit findBottleneck() {
     if (Double.isNaN(rates.growth()) || Double.isNaN(rates.served())) {
       return Limit.UNKNOWN;
     }
-    if (missing() <= 0) {
+    if (throughputShortfallPerSecond() <= 0) {
       return Limit.NONE;
     }
-    if (!heldByBroker.isEmpty()
+    if (!brokerHoldReason.isEmpty()
         || !team.heldBack().isEmpty()
-        || rates.served() >= BUSY * team.perSecond()) {
+        || rates.served() >= BUSY_FRACTION * team.perSecond()) {
       return Limit.HELD_BACK;
     }
     if (rates.served() <= 0) {
@@ -113,20 +113,21 @@ public final class BacklogAdvisor {
     if (Double.isNaN(rates.atWork())) {
       return Limit.UNKNOWN;
     }
-    return limitAtWork();
+    return findBottleneckOfRunningHandlers();
   }
 
-  private Limit limitAtWork() {
-    double busy = BUSY * team.concurrency();
+  private Limit findBottleneckOfRunningHandlers() {
+    double busy = BUSY_FRACTION * team.concurrency();
     if (rates.atWork() >= busy) {
       return Limit.WORKERS;
     }
-    boolean crowded = rates.held() >= CROWDED * rates.lines() && rates.held() >= busy;
+    boolean crowded =
+        rates.held() >= CROWDED_MESSAGES_PER_KEY * rates.lines() && rates.held() >= busy;
     if (crowded && rates.lines() < busy) {
       return Limit.KEYS;
     }
     return rates.lines() >= busy && rates.held() >= team.concurrency() && rates.atWork() > 0
-        ? waiting()
+        ? findBottleneckOfWaitingMessages()
         : Limit.LANES;
   }
 
@@ -134,32 +135,33 @@ public final class BacklogAdvisor {
    * Many messages could be handled concurrently, but few are: they wait for something, unless
    * handlers are too fast to be seen.
    */
-  private Limit waiting() {
-    return rates.atWork() < team.concurrency() / 4.0 && rates.held() > CROWDED * team.concurrency()
+  private Limit findBottleneckOfWaitingMessages() {
+    return rates.atWork() < team.concurrency() / 4.0
+            && rates.held() > CROWDED_MESSAGES_PER_KEY * team.concurrency()
         ? Limit.HELD_BACK
         : Limit.LANES;
   }
 
   /** How many more messages a second the whole group has to handle. */
-  private double missing() {
+  private double throughputShortfallPerSecond() {
     double seconds = drainWithin.getSeconds() + 1e-9 * drainWithin.getNano();
-    return rates.growth() + messages / seconds;
+    return rates.growth() + backlogMessages / seconds;
   }
 
-  private int moreWorkers() {
-    return ceiling(missing() * rates.atWork() / rates.served());
+  private int additionalWorkersNeeded() {
+    return roundUpCapped(throughputShortfallPerSecond() * rates.atWork() / rates.served());
   }
 
-  private static int ceiling(double value) {
-    return (int) Math.min(MOST, Math.ceil(value));
+  private static int roundUpCapped(double value) {
+    return (int) Math.min(MAX_ADVISED_COUNT, Math.ceil(value));
   }
 
-  private Optional<Duration> drainsIn() {
-    if (messages == 0 && !Double.isNaN(rates.growth())) {
+  private Optional<Duration> estimateDrainTime() {
+    if (backlogMessages == 0 && !Double.isNaN(rates.growth())) {
       return Optional.of(Duration.ZERO);
     }
     return rates.growth() < 0
-        ? Optional.of(Duration.ofSeconds((long) Math.ceil(messages / -rates.growth())))
+        ? Optional.of(Duration.ofSeconds((long) Math.ceil(backlogMessages / -rates.growth())))
         : Optional.empty();
   }
 }

@@ -36,134 +36,137 @@ final class Arrival {
   private final ConsumerSettings settings;
   private final Subscription subscription;
   private final PollWait pollWait;
-  private final HeldMessages held;
+  private final HeldMessages heldMessages;
   private final GapTracker gaps;
-  private final MisplacedMessages misplaced;
-  private final EarlierDeliveries earlier;
+  private final MisplacedMessages misplacedMessages;
+  private final EarlierDeliveries earlierDeliveries;
   private final ConsumerMeters meters;
-  private final KeyQueueRunner worker;
+  private final KeyQueueRunner queueRunner;
   private final List<ArrivalListener> listeners;
-  private final @Nullable WatermarkLog sent;
+  private final @Nullable WatermarkLog watermarkLog;
   private final InFlightMessage.Source source;
-  private final boolean filters;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final boolean hasTagFilter;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** The deliveries of the poll that is being dispatched, or whose dispatch has failed. */
-  private List<Delivery> unfinished = List.of();
+  private List<Delivery> undispatchedDeliveries = List.of();
 
   Arrival(
       ConsumerSettings settings,
-      EarlierDeliveries earlier,
+      EarlierDeliveries earlierDeliveries,
       ConsumerMeters meters,
-      KeyQueueRunner worker,
+      KeyQueueRunner queueRunner,
       List<ArrivalListener> listeners,
       HandlerThreads threads,
       Subscribed subscribed,
-      MisplacedMessages misplaced,
+      MisplacedMessages misplacedMessages,
       PollWait pollWait,
       InFlightMessage.Source source) {
     this.settings = settings;
     this.subscription = subscribed.subscription();
-    this.held = subscribed.held();
-    this.gaps = subscribed.gaps();
-    this.misplaced = misplaced;
+    this.heldMessages = subscribed.heldMessages();
+    this.gaps = subscribed.gapTracker();
+    this.misplacedMessages = misplacedMessages;
     this.pollWait = pollWait;
-    this.earlier = earlier;
+    this.earlierDeliveries = earlierDeliveries;
     this.meters = meters;
-    this.worker = worker;
+    this.queueRunner = queueRunner;
     this.listeners = listeners;
     SentLog sentLog = settings.sentLog();
-    this.sent = sentLog == null ? null : new WatermarkLog(sentLog, threads::execute);
+    this.watermarkLog = sentLog == null ? null : new WatermarkLog(sentLog, threads::execute);
     this.source = source;
-    this.filters = !settings.subscription().tags().passesAll();
+    this.hasTagFilter = !settings.subscription().tags().passesAll();
   }
 
-  void take(List<Delivery> deliveries) {
+  void acceptDeliveries(List<Delivery> deliveries) {
     if (!deliveries.isEmpty()) {
-      pollWait.delivered();
-      unfinished = deliveries;
-      pass(deliveries);
-      unfinished = List.of();
+      pollWait.onDeliveries();
+      undispatchedDeliveries = deliveries;
+      dispatchDeliveries(deliveries);
+      undispatchedDeliveries = List.of();
     }
   }
 
   /** The deliveries of a poll that are perhaps not all among the held messages. */
-  List<Delivery> unfinished() {
-    return unfinished;
+  List<Delivery> undispatchedDeliveries() {
+    return undispatchedDeliveries;
   }
 
-  private void pass(List<Delivery> deliveries) {
+  private void dispatchDeliveries(List<Delivery> deliveries) {
     List<InFlightMessage> messages = new ArrayList<>(deliveries.size());
-    gaps.arriving();
+    gaps.beginArrivals();
     for (Delivery delivery : deliveries) {
       Received message = delivery.asReceived();
       if (Watermark.is(message)) {
-        controlRecord(delivery, message, deliveries);
+        handleControlRecord(delivery, message, deliveries);
         continue;
       }
       // The number of an unwanted message counts too, so that no gap is reported.
-      gaps.arrived(delivery, message, deliveries); // must run before the message is held
-      InFlightMessage inFlight = arrived(delivery, message);
-      if (ReplayRestriction.excludes(settings.group(), message)) {
+      gaps.onMessageArrived(delivery, message, deliveries); // must run before the message is held
+      InFlightMessage inFlight = holdMessage(delivery, message);
+      if (ReplayRestriction.excludesGroup(settings.group(), message)) {
         log.debug("{} was replayed for another group than {}", message, settings.group());
         inFlight.finish(Ending.HANDLED);
-      } else if (filters && !settings.wants(message)) {
+      } else if (hasTagFilter && !settings.passesTagFilter(message)) {
         inFlight.finish(Ending.FILTERED);
       } else {
         messages.add(inFlight);
       }
     }
     for (ArrivalListener listener : listeners) {
-      listener.arrived(
+      listener.onMessagesArrived(
           messages,
           !subscription.holdsLanesAlone(),
           Capabilities.lanePausing(subscription).laneCount());
     }
-    worker.add(messages, held.messages());
+    queueRunner.addArrivedMessages(messages, heldMessages.messageCount());
   }
 
   /** Handles a watermark, a seal or a fence. */
-  private void controlRecord(Delivery delivery, Received message, List<Delivery> batch) {
+  private void handleControlRecord(Delivery delivery, Received message, List<Delivery> batch) {
     String value = message.headers().getOrDefault(Watermark.HEADER, "");
     Watermark mark = Watermark.read(value).orElse(null);
     if (mark != null) {
-      gaps.arrived(delivery, mark, batch);
-      if (sent != null) {
-        sent.arrived(settings.topic(), mark);
+      gaps.onWatermarkArrived(delivery, mark, batch);
+      if (watermarkLog != null) {
+        watermarkLog.onWatermarkArrived(settings.topic(), mark);
       }
     } else if (Seals.isSealOrFence(value)) {
-      Seals.finalLanes(value).ifPresent(count -> misplaced.sealed(delivery.lane(), count));
-      LaneMessages lane = held.lane(delivery.lane());
+      Seals.parseFinalLaneCount(value)
+          .ifPresent(count -> misplacedMessages.onFinalSeal(delivery.lane(), count));
+      LaneMessages lane = heldMessages.getOrCreateLane(delivery.lane());
       if (Fence.read(value, delivery.lane()).isEmpty()) {
-        lane.sealed();
+        lane.onSealArrived();
       } else {
         listeners.forEach(
             listener ->
-                listener.passedFence(lane, Capabilities.lanePausing(subscription).laneCount()));
+                listener.onFencePassed(lane, Capabilities.lanePausing(subscription).laneCount()));
       }
-    } else if (warnings.allows("mark")) {
+    } else if (warningThrottle.allows("mark")) {
       log.warn(
           "{} is a watermark that cannot be read, probably of a newer version: it is skipped."
               + " Logged at most once a minute",
           message);
     }
     InFlightMessage inFlight =
-        new InFlightMessage(delivery, held.lane(delivery.lane()), message, source);
+        new InFlightMessage(
+            delivery, heldMessages.getOrCreateLane(delivery.lane()), message, source);
 
-    held.arrived(inFlight);
+    heldMessages.addArrived(inFlight);
     inFlight.finish(Ending.CONTROL_RECORD);
   }
 
-  private InFlightMessage arrived(Delivery delivery, Received message) {
+  private InFlightMessage holdMessage(Delivery delivery, Received message) {
 
     InFlightMessage inFlight =
-        new InFlightMessage(delivery, held.lane(delivery.lane()), message, source);
-    misplaced.arrived(delivery, message, subscription);
-    inFlight.attempts.deliveredUnseen(earlier.takeUnseen(delivery));
-    held.arrived(inFlight);
-    if (meters.on()) {
-      inFlight.arrived = System.nanoTime();
-      meters.arrived(delivery.attempt());
+        new InFlightMessage(
+            delivery, heldMessages.getOrCreateLane(delivery.lane()), message, source);
+    misplacedMessages.reportIfMisplaced(delivery, message, subscription);
+    inFlight.attempts.setUnseenDeliveries(earlierDeliveries.takeUnseenDeliveryCount(delivery));
+    heldMessages.addArrived(inFlight);
+    if (meters.isEnabled()) {
+      inFlight.arrivalNanos = System.nanoTime();
+      meters.countIfRedelivered(delivery.attempt());
     }
     return inFlight;
   }

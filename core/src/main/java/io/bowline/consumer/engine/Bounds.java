@@ -6,29 +6,29 @@ import java.time.Duration;
 
 /** Checks the values of settings. */
 public final class Bounds {
-  private static final double MAX_RATE = 1_000_000;
+  private static final double MAX_RATE_PER_SECOND = 1_000_000;
 
   private Bounds() {}
 
-  public static int positive(String what, int value) {
-    return (int) positive(what, (long) value);
+  public static int requirePositive(String what, int value) {
+    return (int) requirePositive(what, (long) value);
   }
 
-  public static long positive(String what, long value) {
+  public static long requirePositive(String what, long value) {
     if (value < 1) {
       throw new IllegalArgumentException("A " + what + " is at least 1, but it was " + value);
     }
     return value;
   }
 
-  public static Duration positive(String what, Duration value) {
+  public static Duration requirePositive(String what, Duration value) {
     if (value.isNegative() || value.isZero()) {
       throw new IllegalArgumentException(what + " is above 0, but it was " + value);
     }
     return value;
   }
 
-  public static Duration notNegative(String what, Duration value) {
+  public static Duration requireNotNegative(String what, Duration value) {
     if (value.isNegative()) {
       throw new IllegalArgumentException(what + " is at least 0, but it was " + value);
     }
@@ -36,8 +36,8 @@ public final class Bounds {
   }
 
   /** Checks that a dead-letter or parking topic differs from the consumed topic. */
-  public static String otherTopic(String what, String consumed, String named) {
-    if (Names.required(what, named).equals(consumed)) {
+  public static String requireOtherTopic(String what, String consumed, String named) {
+    if (Names.requireNonBlank(what, named).equals(consumed)) {
       throw new IllegalArgumentException(
           "The %s of %s cannot be %s itself: what goes there would come back"
               .formatted(what, consumed, consumed));
@@ -45,8 +45,8 @@ public final class Bounds {
     return named;
   }
 
-  public static double rate(double perSecond) {
-    if (!(perSecond > 0 && perSecond <= MAX_RATE)) {
+  public static double requireValidRate(double perSecond) {
+    if (!(perSecond > 0 && perSecond <= MAX_RATE_PER_SECOND)) {
       throw new IllegalArgumentException(
           "A rate limit is above 0 and at most 1,000,000 a second, but it was " + perSecond);
     }

@@ -17,22 +17,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * Everything that happens before and after a call of the handler. Thread-safe.
  *
- * @param attempts null if no store counts attempts
- * @param claims null if no store remembers processed messages
- * @param earlier what is known of redelivered messages
+ * @param attemptCounter null if no store counts attempts
+ * @param dedupeClaims null if no store remembers processed messages
+ * @param earlierDeliveries what is known of redelivered messages
  */
 record CallHooks(
     Gate gate,
     HealthMonitor monitor,
     CallMeters meters,
-    @Nullable AttemptCounter attempts,
-    @Nullable DedupeClaims claims,
-    EarlierDeliveries earlier) {
+    @Nullable AttemptCounter attemptCounter,
+    @Nullable DedupeClaims dedupeClaims,
+    EarlierDeliveries earlierDeliveries) {
 
   /** The handler is about to be called, by this thread. */
-  void began(Call call) {
-    meters.began(call);
-    monitor.began(call);
+  void onCallStarted(Call call) {
+    meters.onCallStarted(call);
+    monitor.onCallStarted(call);
   }
 
   /**
@@ -44,14 +44,14 @@ record CallHooks(
    * @throws AttemptNotRecorded if the store did not count the attempt
    * @throws AttemptsExhausted if the store has counted enough attempts
    */
-  boolean mayCall(Call call) {
-    call.skipped =
-        (call.size() == 1 && earlier.wasHandled(call.first.delivery))
-            || (claims != null && !claims.mayCall(call.first));
-    if (attempts != null && !call.skipped) {
-      attempts.begin(call);
+  boolean claimAndCountAttempt(Call call) {
+    call.handlerSkipped =
+        (call.size() == 1 && earlierDeliveries.wasHandled(call.firstMessage.delivery))
+            || (dedupeClaims != null && !dedupeClaims.claimUnlessProcessed(call.firstMessage));
+    if (attemptCounter != null && !call.handlerSkipped) {
+      attemptCounter.beginAttempt(call);
     }
-    return !call.skipped;
+    return !call.handlerSkipped;
   }
 
   /**
@@ -60,12 +60,13 @@ record CallHooks(
    * @return why the message must not be acknowledged; null if it may be
    */
   @Nullable Throwable recordProcessed(Call call, @Nullable Throwable failure) {
-    Throwable left = claims == null ? failure : claims.ended(call.first, failure);
+    Throwable left =
+        dedupeClaims == null ? failure : dedupeClaims.completeClaim(call.firstMessage, failure);
     // The broker may redeliver the messages of a closed lane at once, so they are remembered as
     // handled. Messages of another source are not: if the broker delivers a1 and a2 again, a1
     // runs again, and so a2 must too.
-    if (left == null && !call.first.lane.isOpen() && call.first.source.isBroker()) {
-      call.messages().forEach(message -> earlier.handled(message.delivery));
+    if (left == null && !call.firstMessage.lane.isOpen() && call.firstMessage.source.isBroker()) {
+      call.messages().forEach(message -> earlierDeliveries.rememberHandled(message.delivery));
     }
     return left;
   }
@@ -75,15 +76,15 @@ record CallHooks(
    *
    * @return whether a failure counts against its message
    */
-  boolean ended(Call call, @Nullable Throwable failure) {
-    call.first.attempts.unblockKey();
+  boolean onCallEnded(Call call, @Nullable Throwable failure) {
+    call.firstMessage.attempts.unblockKey();
     if (!(failure instanceof ClaimBusy)) {
-      meters.ended(call, failure == null);
+      meters.onCallEnded(call, failure == null);
     }
-    boolean counts = gate.ended(call, failure);
-    monitor.ended(call, failure);
-    if (attempts != null) {
-      attempts.ended(call, failure, counts && call.first.lane.isOpen());
+    boolean counts = gate.onCallEnded(call, failure);
+    monitor.onCallEnded(call, failure);
+    if (attemptCounter != null) {
+      attemptCounter.onCallEnded(call, failure, counts && call.firstMessage.lane.isOpen());
     }
     return counts;
   }

@@ -76,14 +76,14 @@ public final class ConsumerAssembly {
   /**
    * Without a limit of its own, a consumer holds at most the heap's size divided by this number.
    */
-  private static final int PART_OF_HEAP = 16;
+  private static final int HEAP_SHARE_DIVISOR = 16;
 
   private final Connected broker;
   private final ConsumerSettings settings;
   private final HandleObservations observations;
 
   /** The actions that close the parts created so far, the last one first, if the assembly fails. */
-  private final Deque<Runnable> closers = new ArrayDeque<>();
+  private final Deque<Runnable> cleanupActions = new ArrayDeque<>();
 
   public ConsumerAssembly(Connected broker, ConsumerSettings settings) {
     this.broker = broker;
@@ -94,77 +94,87 @@ public final class ConsumerAssembly {
   }
 
   /** Creates a consumer that has not joined its group yet. */
-  public ReceiveEngine engine(Function<InterceptorChain, HandlerCall> made, HandlerChecks checks) {
+  public ReceiveEngine createEngine(
+      Function<InterceptorChain, HandlerCall> callFactory, HandlerChecks checks) {
     try {
-      return assemble(made, checks);
+      return assembleEngine(callFactory, checks);
     } catch (RuntimeException | Error failure) {
-      closers.forEach(Runnable::run);
+      cleanupActions.forEach(Runnable::run);
       throw failure;
     }
   }
 
-  private ReceiveEngine assemble(
-      Function<InterceptorChain, HandlerCall> made, HandlerChecks checks) {
-    ParkedKeys parked = parked();
+  private ReceiveEngine assembleEngine(
+      Function<InterceptorChain, HandlerCall> callFactory, HandlerChecks checks) {
+    ParkedKeys parked = createParkedKeys();
     HandlerCall call =
-        made.apply(new InterceptorChain(settings.group(), settings.interceptors(), observations))
-            .checkedBy(checks::during);
-    requireOneByOne(call);
+        callFactory
+            .apply(new InterceptorChain(settings.group(), settings.interceptors(), observations))
+            .withChecks(checks::checksForCall);
+    requireNoBatchesWithDedupe(call);
     SteadyClock clock = broker.machine().clock();
-    StoreAssembly stored = retryStore(clock);
-    HandlerThreads threads = threads(call.kind());
-    closers.push(threads::stop);
-    DeadLetterSender deadLetters = deadLetters(threads);
+    StoreAssembly stored = createStoreAssembly(clock);
+    HandlerThreads threads = createHandlerThreads(call.kind());
+    cleanupActions.push(threads::stop);
+    DeadLetterSender deadLetters = createDeadLetterSender(threads);
     FailurePolicy handling =
         new FailurePolicy(
-            settings.retry(), settings.failures(), settings.deadLetterTopic() != null);
-    Gate gate = gate(clock, threads);
-    closers.push(gate::close);
-    ConsumerHold hold = hold(checks);
-    StoreWatch stores = new StoreWatch(who(), settings.group(), broker.machine());
+            settings.retry(), settings.failureClasses(), settings.deadLetterTopic() != null);
+    Gate gate = createGate(clock, threads);
+    cleanupActions.push(gate::close);
+    ConsumerHold hold = createConsumerHold(checks);
+    StoreWatch stores = new StoreWatch(describeConsumer(), settings.group(), broker.machine());
     Membership membership = new Membership(stores, hold);
-    HealthMonitor monitor = monitor(clock, gate, stored, membership, checks);
-    MemoryBudget.Share memory = memory();
-    ConsumerMeters meters = meters(monitor, memory);
-    closers.push(meters::close);
-    meters.age(clock);
-    meters.ofGroup(
+    HealthMonitor monitor = createHealthMonitor(clock, gate, stored, membership, checks);
+    MemoryBudget.Share memory = createMemoryShare();
+    ConsumerMeters meters = createMeters(monitor, memory);
+    cleanupActions.push(meters::close);
+    meters.registerAgeGauge(clock);
+    meters.registerGroupGauge(
         "bowline.consumer.purge.lag",
         "seconds",
         "How far the purges of its stores are behind",
-        checks::purgeLag);
-    meters.onHold(hold::isOnHold);
-    meters.waitingLanes(monitor::fencedLanes);
-    meters.parkedKeys(() -> parked == null ? 0 : parked.size());
-    LoadShedder shed = shed(threads, checks);
-    BacklogMonitor backlog = backlog(gate, shed);
-    meters.lag(backlog::messages);
+        checks::purgeLagSeconds);
+    meters.registerOnHoldGauge(hold::isOnHold);
+    meters.registerWaitingLanesGauge(monitor::fencedLaneCount);
+    meters.registerParkedKeysGauge(() -> parked == null ? 0 : parked.size());
+    LoadShedder shed = createLoadShedder(threads, checks);
+    BacklogMonitor backlog = createBacklogMonitor(gate, shed);
+    meters.registerLagGauge(backlog::backlogMessages);
     EarlierDeliveries earlier = new EarlierDeliveries();
-    AttemptCounter attempts = attempts();
+    AttemptCounter attempts = createAttemptCounter();
     CallHooks hooks =
-        new CallHooks(gate, monitor, meters.calls(), attempts, claims(threads, meters), earlier);
+        new CallHooks(
+            gate,
+            monitor,
+            meters.callMeters(),
+            attempts,
+            createDedupeClaims(threads, meters),
+            earlier);
     FailureRules failures =
         new FailureRules(handling, deadLetters, parked, attempts, broker.machine().random());
     QueueSteps steps = QueueSteps.of(call, settings.concurrency(), threads);
     LongRetries retries =
         stored == null
             ? null
-            : stored.retries(
-                () -> StoreAssembly.allowance(settings.concurrency(), call.most(), memory.bytes()),
+            : stored.createLongRetries(
+                () ->
+                    StoreAssembly.leaseLimits(
+                        settings.concurrency(), call.maxBatchSize(), memory.currentLimitBytes()),
                 steps,
                 gate,
                 meters,
                 monitor);
-    watch(stores, retries, checks);
+    watchNeededStores(stores, retries, checks);
     EarlyMessages early = new EarlyMessages(broker, settings.group(), steps);
     KeyQueueRunner worker =
         new KeyQueueRunner(
             steps,
             call,
             settings.concurrency(),
-            stages(call, steps, hooks, failures, early, retries, shed));
+            createStages(call, steps, hooks, failures, early, retries, shed));
     List<DeadLetterSender> copies =
-        Stream.of(deadLetters, shed == null ? null : shed.parking())
+        Stream.of(deadLetters, shed == null ? null : shed.parkingSender())
             .flatMap(Stream::ofNullable)
             .toList();
     ConsumerParts parts =
@@ -185,21 +195,21 @@ public final class ConsumerAssembly {
         broker.transport(), settings, parts, retries, membership, copies, early);
   }
 
-  private ConsumerHold hold(HandlerChecks checks) {
+  private ConsumerHold createConsumerHold(HandlerChecks checks) {
     StoreSettings retries = settings.retryStore();
     ConsumerSettings.Shedding shedding = settings.shedding();
     Optional<PlacementStore> ofLanes =
         PlacementStore.of(retries == null ? null : retries.store())
-            .or(() -> PlacementStore.of(settings.gaps().store()));
+            .or(() -> PlacementStore.of(settings.gapSettings().store()));
     Set<String> letterTopics =
         Stream.of(settings.deadLetterTopic(), shedding == null ? null : shedding.topic())
             .flatMap(Stream::ofNullable)
             .collect(Collectors.toSet());
     return new ConsumerHold(
-        broker, settings.subscription(), ofLanes, checks.placements(), letterTopics);
+        broker, settings.subscription(), ofLanes, checks.placementStore(), letterTopics);
   }
 
-  private @Nullable StoreAssembly retryStore(SteadyClock clock) {
+  private @Nullable StoreAssembly createStoreAssembly(SteadyClock clock) {
     StoreSettings said = settings.retryStore();
     return said == null
         ? null
@@ -212,7 +222,7 @@ public final class ConsumerAssembly {
             clock);
   }
 
-  private KeyQueueRunner.Stages stages(
+  private KeyQueueRunner.Stages createStages(
       HandlerCall call,
       QueueSteps steps,
       CallHooks hooks,
@@ -224,44 +234,47 @@ public final class ConsumerAssembly {
     List<Diversion> diverting = new ArrayList<>();
     if (retries != null) {
       diverting.add(retries);
-      if (rules.deadLetters() != null) {
-        diverting.add(retries.ofSkipped(deadLetters));
+      if (rules.deadLetterSender() != null) {
+        diverting.add(retries.skippedMessageDiversion(deadLetters));
       }
     }
-    deadLetters.ofParkedKeys(hooks.monitor()::followsParkedKey).ifPresent(diverting::add);
+    deadLetters
+        .parkedKeyDiversion(hooks.monitor()::countParkedKeyMessage)
+        .ifPresent(diverting::add);
     if (shed != null) {
       diverting.add(new MessageDiverter(shed, hooks.gate(), steps));
     }
     Diversions diversions = new Diversions(diverting);
     FailureHandler failures = new FailureHandler(steps, rules, deadLetters, early, retries);
     Batching batching = null;
-    if (call.most() > 1) {
+    if (call.maxBatchSize() > 1) {
       batching =
           call.isAcrossKeys()
               ? new BatchesAcrossKeys(
-                  call.most(),
+                  call.maxBatchSize(),
                   steps,
                   diversions,
                   hooks.gate(),
-                  hooks.earlier(),
+                  hooks.earlierDeliveries(),
                   failures::deferralDelay)
-              : new BatchesOfOneKey(call.most(), steps, diversions, failures);
+              : new BatchesOfOneKey(call.maxBatchSize(), steps, diversions, failures);
     }
     Bulkheads.Rule rule = settings.bulkheads();
     return new KeyQueueRunner.Stages(
         rule == null ? null : new Bulkheads(rule), diversions, batching, hooks, failures);
   }
 
-  private void watch(StoreWatch watch, @Nullable LongRetries retries, HandlerChecks checks) {
-    NeededGapStore.of(settings.gaps()).ifPresent(watch::add);
+  private void watchNeededStores(
+      StoreWatch watch, @Nullable LongRetries retries, HandlerChecks checks) {
+    NeededGapStore.of(settings.gapSettings()).ifPresent(watch::add);
     if (retries != null) {
-      watch.add(retries.needed());
+      watch.add(retries.asNeededStore());
     }
     checks.forEachDatabase(watch::add);
   }
 
-  private Gate gate(SteadyClock clock, HandlerThreads threads) {
-    double perSecond = settings.perSecond();
+  private Gate createGate(SteadyClock clock, HandlerThreads threads) {
+    double perSecond = settings.maxCallsPerSecond();
     CircuitBreaker breaker = settings.breaker();
     TokenBucket limit =
         Double.isInfinite(perSecond) ? null : new TokenBucket(perSecond, clock.nanos());
@@ -272,35 +285,41 @@ public final class ConsumerAssembly {
                 breaker,
                 settings.giveUpAfter(),
                 settings.retry(),
-                settings.failures(),
+                settings.failureClasses(),
                 broker.machine().random());
-    return new Gate(who(), limit, circuit, settings.shared(), clock::nanos, threads::after);
+    return new Gate(
+        describeConsumer(),
+        limit,
+        circuit,
+        settings.sharedConcurrency(),
+        clock::nanos,
+        threads::runAfter);
   }
 
-  private HealthMonitor monitor(
+  private HealthMonitor createHealthMonitor(
       SteadyClock clock,
       Gate gate,
       @Nullable StoreAssembly stored,
       Membership membership,
       HandlerChecks checks) {
-    long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.perSecond())));
+    long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.maxCallsPerSecond())));
     long stuck = SteadyClock.nanos(settings.stuckAfter());
     Supplier<List<String>> outside =
         () -> {
-          List<String> reasons = new ArrayList<>(lostConnections());
-          reasons.addAll(membership.reasons());
-          reasons.addAll(checks.risks());
+          List<String> reasons = new ArrayList<>(describeLostConnections());
+          reasons.addAll(membership.healthReasons());
+          reasons.addAll(checks.healthRisks());
           reasons.addAll(AtRisk.of(broker.transport()));
           if (stored != null) {
-            reasons.addAll(stored.reasons(HealthMonitor.standstill(stuck)));
+            reasons.addAll(stored.healthReasons(HealthMonitor.standstillThreshold(stuck)));
           }
           return reasons;
         };
     return new HealthMonitor(
-        who(), stuck, slowest, settings.concurrency(), clock::nanos, gate, outside);
+        describeConsumer(), stuck, slowest, settings.concurrency(), clock::nanos, gate, outside);
   }
 
-  private List<String> lostConnections() {
+  private List<String> describeLostConnections() {
     return broker.state().away().stream()
         .map(
             lost ->
@@ -309,75 +328,81 @@ public final class ConsumerAssembly {
         .toList();
   }
 
-  private MemoryBudget.Share memory() {
+  private MemoryBudget.Share createMemoryShare() {
     return settings.maxBytes().isPresent()
-        ? broker.state().memory().fixed(settings.maxBytes().getAsLong())
-        : broker.state().memory().share(ConsumerSettings.USUAL_MAX_BYTES, PART_OF_HEAP);
+        ? broker.state().memory().fixedShare(settings.maxBytes().getAsLong())
+        : broker.state().memory().share(ConsumerSettings.DEFAULT_MAX_BYTES, HEAP_SHARE_DIVISOR);
   }
 
-  private ConsumerMeters meters(HealthMonitor monitor, MemoryBudget.Share memory) {
+  private ConsumerMeters createMeters(HealthMonitor monitor, MemoryBudget.Share memory) {
     ConsumerMeters meters =
         new ConsumerMeters(broker.telemetry(), settings.group(), settings.topic());
-    meters.held(monitor::heldMessages, monitor::heldBytes);
-    meters.bound(settings.subscription().maxUnsettled(), memory::bytes);
-    meters.health(monitor::health);
+    meters.registerHeldGauges(monitor::heldMessages, monitor::heldBytes);
+    meters.registerMemoryLimitGauges(
+        settings.subscription().maxUnsettled(), memory::currentLimitBytes);
+    meters.registerHealthGauges(monitor::health);
     return meters;
   }
 
-  private BacklogMonitor backlog(Gate gate, @Nullable LoadShedder shed) {
+  private BacklogMonitor createBacklogMonitor(Gate gate, @Nullable LoadShedder shed) {
     Supplier<Backlog> question =
         () -> broker.transport().admin().backlog(settings.topic(), settings.group());
     BacklogMonitor.Question asked =
-        new BacklogMonitor.Question(who(), settings.group(), question, settings.lagEvery());
-    ConsumerSettings.Alarm alarm = settings.alarm();
+        new BacklogMonitor.Question(
+            describeConsumer(), settings.group(), question, settings.lagCheckInterval());
+    ConsumerSettings.Alarm alarm = settings.backlogAlarm();
     if (alarm == null) {
       return new BacklogMonitor(asked, broker.machine(), null, shed);
     }
     BacklogAlarm notifying =
         new BacklogAlarm(
-            who(),
+            describeConsumer(),
             settings.topic(),
             settings.group(),
             alarm.policy(),
             new BacklogNotifier(alarm.listener(), broker.machine()),
-            (owned, lanes) -> team(gate, owned, lanes),
+            (owned, lanes) -> estimateGroupCapacity(gate, owned, lanes),
             () -> broker.transport().capability(Growable.class).isPresent());
     return new BacklogMonitor(asked, broker.machine(), notifying, shed);
   }
 
   /** Estimates the members of the group from the lanes that only this one has, if it has any. */
-  private Team team(Gate gate, int owned, int lanes) {
+  private Team estimateGroupCapacity(Gate gate, int owned, int lanes) {
     Gate.State state = gate.state();
     String heldBack =
-        state.paused() != null
+        state.pause() != null
             ? "it is paused"
-            : state.broken() != null ? "its circuit is open" : "";
+            : state.openCircuit() != null ? "its circuit is open" : "";
     int members = owned == 0 ? 0 : Math.max(1, Math.round((float) lanes / owned));
     return new Team(
-        settings.concurrency(), members, owned == 0 ? 0 : lanes, settings.perSecond(), heldBack);
+        settings.concurrency(),
+        members,
+        owned == 0 ? 0 : lanes,
+        settings.maxCallsPerSecond(),
+        heldBack);
   }
 
-  private @Nullable LoadShedder shed(HandlerThreads threads, HandlerChecks checks) {
+  private @Nullable LoadShedder createLoadShedder(HandlerThreads threads, HandlerChecks checks) {
     ConsumerSettings.Shedding said = settings.shedding();
     return said == null
         ? null
         : new LoadShedder(
-            who(),
-            message -> checks.mayShed(message) && said.choice().test(message),
-            copies("parking", said.topic(), settings.group() + ".shed", threads),
+            describeConsumer(),
+            message -> checks.mayShed(message) && said.shedPredicate().test(message),
+            openCopySender("parking", said.topic(), settings.group() + ".shed", threads),
             new BacklogLevel(said.policy()));
   }
 
-  private String who() {
+  private String describeConsumer() {
     return "Consumer " + settings.group() + " of " + settings.topic();
   }
 
-  private @Nullable ParkedKeys parked() {
+  private @Nullable ParkedKeys createParkedKeys() {
     if (settings.maxParkedKeys() == 0) {
       return null;
     }
     StoreSettings stored = settings.retryStore();
-    if (stored != null && stored.enters()) {
+    if (stored != null && stored.acceptsNewKeys()) {
       requireDeadLetters("A parked message that is skipped goes to the dead letters");
       return null;
     }
@@ -385,8 +410,8 @@ public final class ConsumerAssembly {
     return new ParkedKeys(settings.maxParkedKeys());
   }
 
-  private @Nullable AttemptCounter attempts() {
-    AttemptStore store = settings.attempts();
+  private @Nullable AttemptCounter createAttemptCounter() {
+    AttemptStore store = settings.attemptStore();
     if (store == null) {
       return null;
     }
@@ -394,15 +419,15 @@ public final class ConsumerAssembly {
     return new AttemptCounter(store, settings.retry(), settings.group());
   }
 
-  private @Nullable DedupeClaims claims(HandlerThreads threads, ConsumerMeters meters) {
-    DedupeStore store = settings.dedupe();
+  private @Nullable DedupeClaims createDedupeClaims(HandlerThreads threads, ConsumerMeters meters) {
+    DedupeStore store = settings.dedupeStore();
     if (store == null) {
       return null;
     }
     DedupeClaims claims =
         new DedupeClaims(
-            store, settings.group(), settings.identity(), meters.claims(), threads::isStopped);
-    threads.everyApart(LeaseMargin.renewAfter(store.lease()), claims::extend);
+            store, settings.group(), settings.identity(), meters.claimMeters(), threads::isStopped);
+    threads.runPeriodicallyOnOwnThread(LeaseMargin.renewAfter(store.lease()), claims::extendClaims);
     return claims;
   }
 
@@ -410,17 +435,17 @@ public final class ConsumerAssembly {
    * Rejects batches with a dedupe store: a batch succeeds or fails as a whole, but another member
    * may have claimed some of its messages.
    */
-  private void requireOneByOne(HandlerCall call) {
-    DedupeStore store = settings.dedupe();
+  private void requireNoBatchesWithDedupe(HandlerCall call) {
+    DedupeStore store = settings.dedupeStore();
     if (store != null) {
 
-      Bounds.positive("lease of " + store.memory(), store.lease());
-      if (call.most() > 1) {
+      Bounds.requirePositive("lease of " + store.memory(), store.lease());
+      if (call.maxBatchSize() > 1) {
         throw new IllegalStateException(
-            who()
+            describeConsumer()
                 + " is not started: a dedupe store claims messages one by one, and this handler"
                 + " takes batches of up to "
-                + call.most()
+                + call.maxBatchSize()
                 + ". Take an inbox for batches, or startBatches(1, …)");
       }
     }
@@ -438,10 +463,10 @@ public final class ConsumerAssembly {
     }
   }
 
-  private HandlerThreads threads(HandlerCall.Kind kind) {
+  private HandlerThreads createHandlerThreads(HandlerCall.Kind kind) {
     Boolean said = settings.virtualThreads();
-    boolean virtual = said == null ? VirtualThreads.areSafe() : said;
-    ThreadFactory threads = virtual ? VirtualThreads.kind().orElseThrow() : Thread::new;
+    boolean virtual = said == null ? VirtualThreads.areAvailableWithoutPinning() : said;
+    ThreadFactory threads = virtual ? VirtualThreads.threadFactory().orElseThrow() : Thread::new;
     boolean blocking = kind == HandlerCall.Kind.BLOCKING;
     int most =
         blocking ? settings.concurrency() : Math.min(settings.concurrency(), MAX_CALLING_THREADS);
@@ -449,22 +474,22 @@ public final class ConsumerAssembly {
   }
 
   /** Dead letters are numbered by a source of their own, named after the group. */
-  private @Nullable DeadLetterSender deadLetters(HandlerThreads threads) {
+  private @Nullable DeadLetterSender createDeadLetterSender(HandlerThreads threads) {
     String topic = settings.deadLetterTopic();
     if (topic == null) {
       return null;
     }
-    return copies("dead-letter", topic, settings.group() + ".dead-letters", threads);
+    return openCopySender("dead-letter", topic, settings.group() + ".dead-letters", threads);
   }
 
-  private DeadLetterSender copies(
+  private DeadLetterSender openCopySender(
       String kind, String topic, String source, HandlerThreads threads) {
     DeadLetterSender.Copying copying =
         new DeadLetterSender.Copying(
             kind, settings.group(), Clock.systemUTC(), observations, threads::execute);
     DeadLetterSender sender =
         new DeadLetterSender(topic, new ProducerBuilder(broker, source).open(), copying);
-    closers.push(sender::close);
+    cleanupActions.push(sender::close);
     return sender;
   }
 }

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  */
 record ConsumerParts(
     HandlerThreads threads,
-    KeyQueueRunner worker,
-    List<ArrivalListener> listeners,
-    @Nullable ParkedKeys parked,
-    StoreWatch stores,
+    KeyQueueRunner queueRunner,
+    List<ArrivalListener> arrivalListeners,
+    @Nullable ParkedKeys parkedKeys,
+    StoreWatch storeWatch,
     Gate gate,
-    HealthMonitor monitor,
+    HealthMonitor healthMonitor,
     ConsumerMeters meters,
-    BacklogMonitor backlog,
+    BacklogMonitor backlogMonitor,
     Machine machine,
-    EarlierDeliveries earlier,
-    MemoryBudget.Share memory) {}
+    EarlierDeliveries earlierDeliveries,
+    MemoryBudget.Share memoryShare) {}

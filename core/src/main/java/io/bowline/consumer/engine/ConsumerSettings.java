@@ -27,64 +27,64 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a consumer, as its builder collected them.
  *
- * @param filters whether a predicate keeps messages from the handler
- * @param start null if a new group starts with the oldest message
+ * @param hasMessageFilter whether a predicate keeps messages from the handler
+ * @param groupStart null if a new group starts with the oldest message
  * @param concurrency the most messages at work at once
- * @param shared null if no other consumer shares a limit on running calls
+ * @param sharedConcurrency null if no other consumer shares a limit on running calls
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
  * @param maxBytes the most bytes of messages in memory; empty for a share of the heap
  * @param leaveWithin how long a revoked lane waits for its running handlers
- * @param failures which failures are retried
+ * @param failureClasses which failures are retried
  * @param deadLetterTopic null for none
  * @param maxParkedKeys 0 if no key is ever parked
- * @param attempts null if no store counts attempts
+ * @param attemptStore null if no store counts attempts
  * @param retryStore null if messages wait in memory only
- * @param dedupe null if no store remembers processed messages
- * @param window how long after its effect a message may come again
+ * @param dedupeStore null if no store remembers processed messages
+ * @param redeliveryWindow how long after its effect a message may come again
  * @param sentLog null if watermarks are not recorded
- * @param perSecond the most calls of the handler in a second; infinite for no limit
+ * @param maxCallsPerSecond the most calls of the handler in a second; infinite for no limit
  * @param breaker null for no circuit breaker
  * @param giveUpAfter when the breaker lets all messages use up their attempts; null for never
- * @param lagEvery the interval between two checks of the backlog
- * @param alarm null for no alarm on a high backlog
+ * @param lagCheckInterval the interval between two checks of the backlog
+ * @param backlogAlarm null for no alarm on a high backlog
  * @param shedding null if no message is ever diverted
  */
 public record ConsumerSettings(
     SubscriptionSpec subscription,
-    boolean filters,
-    @Nullable GroupStart start,
+    boolean hasMessageFilter,
+    @Nullable GroupStart groupStart,
     int concurrency,
-    @Nullable SharedConcurrency shared,
+    @Nullable SharedConcurrency sharedConcurrency,
     Bulkheads.@Nullable Rule bulkheads,
     @Nullable Boolean virtualThreads,
     OptionalLong maxBytes,
     Duration leaveWithin,
     Retry retry,
-    FailureClasses failures,
+    FailureClasses failureClasses,
     @Nullable String deadLetterTopic,
     int maxParkedKeys,
-    @Nullable AttemptStore attempts,
+    @Nullable AttemptStore attemptStore,
     @Nullable StoreSettings retryStore,
-    @Nullable DedupeStore dedupe,
+    @Nullable DedupeStore dedupeStore,
     MessageIdentity identity,
-    RedeliveryWindow window,
-    GapSettings gaps,
+    RedeliveryWindow redeliveryWindow,
+    GapSettings gapSettings,
     @Nullable SentLog sentLog,
-    double perSecond,
+    double maxCallsPerSecond,
     @Nullable CircuitBreaker breaker,
     @Nullable Duration giveUpAfter,
     Duration stuckAfter,
-    Duration lagEvery,
-    @Nullable Alarm alarm,
+    Duration lagCheckInterval,
+    @Nullable Alarm backlogAlarm,
     @Nullable Shedding shedding,
     List<HandlerInterceptor> interceptors,
     boolean orderPerLane,
-    boolean needsOwnLanes) {
+    boolean needsExclusiveLanes) {
 
   /**
    * The most bytes of messages that a consumer holds by default, however large the heap is: 64 MiB.
    */
-  public static final long USUAL_MAX_BYTES = 64L << 20;
+  public static final long DEFAULT_MAX_BYTES = 64L << 20;
 
   /** When a backlog counts as high, and the listener that is notified of it. */
   public record Alarm(BacklogPolicy policy, BacklogListener listener) {
@@ -95,10 +95,10 @@ public record ConsumerSettings(
   }
 
   /** Which messages are diverted to which parking topic, and at what backlog. */
-  public record Shedding(BacklogPolicy policy, Predicate<Received> choice, String topic) {
+  public record Shedding(BacklogPolicy policy, Predicate<Received> shedPredicate, String topic) {
     public Shedding {
       Objects.requireNonNull(policy);
-      Objects.requireNonNull(choice);
+      Objects.requireNonNull(shedPredicate);
     }
   }
 
@@ -107,8 +107,8 @@ public record ConsumerSettings(
   }
 
   /** Whether a message passes the filter of tags. */
-  boolean wants(Received message) {
-    return PossibleTags.pass(subscription.tags(), message)
+  boolean passesTagFilter(Received message) {
+    return PossibleTags.anyPasses(subscription.tags(), message)
         || ReplayRestriction.isReplayOf(group(), message);
   }
 

@@ -44,7 +44,7 @@ final class Departure implements LaneAssignments.Leaving {
    * Up to this many redeliveries of handled messages are accepted rather than slowing down the
    * hand-over of a lane.
    */
-  private static final int FEW_REPEATS = 1_000;
+  private static final int MAX_TOLERATED_REDELIVERIES = 1_000;
 
   private final ConsumerSettings settings;
   private final Gate gate;
@@ -54,14 +54,14 @@ final class Departure implements LaneAssignments.Leaving {
   private final Subscribed subscribed;
   private final Arrival arrival;
   private final Settlement settlement;
-  private final HeldMessages held;
-  private final StoreWatch stores;
+  private final HeldMessages heldMessages;
+  private final StoreWatch storeWatch;
   private final Clock clock;
 
   private boolean closed;
 
   /** The time by which every wait for handlers must end. */
-  private Instant leaveBy = Instant.MAX;
+  private Instant leaveDeadline = Instant.MAX;
 
   Departure(
       ConsumerSettings settings,
@@ -69,7 +69,7 @@ final class Departure implements LaneAssignments.Leaving {
       HealthMonitor monitor,
       ConsumerMeters meters,
       BacklogMonitor backlog,
-      StoreWatch stores,
+      StoreWatch storeWatch,
       Machine machine,
       Subscribed subscribed,
       Arrival arrival,
@@ -82,26 +82,29 @@ final class Departure implements LaneAssignments.Leaving {
     this.subscribed = subscribed;
     this.arrival = arrival;
     this.settlement = settlement;
-    this.held = subscribed.held();
-    this.stores = stores;
+    this.heldMessages = subscribed.heldMessages();
+    this.storeWatch = storeWatch;
     this.clock = machine.clock();
   }
 
   /** A store that this member is cut off from, if it should leave its lanes to others. */
-  Optional<NeededStore> lostStore() {
-    return stores.lost(this::standstill).filter(lost -> mayReturnMessages() && mayStayAway());
+  Optional<NeededStore> findLostStore() {
+    return storeWatch
+        .findLostStore(this::currentStandstill)
+        .filter(lost -> mayReturnMessages() && canStayOutOfGroup());
   }
 
-  private NeededStore.Standstill standstill() {
+  private NeededStore.Standstill currentStandstill() {
     IntPredicate full =
         lane ->
-            subscribed.rooms().applyAsInt(lane) == 0
-                || subscribed.pausing().laneLimit(lane).isPresent();
+            subscribed.laneRooms().applyAsInt(lane) == 0
+                || subscribed.lanePausing().laneLimit(lane).isPresent();
     // A prefetch does not grow for finished messages, so a few of them stop their lane.
     boolean unsaved =
-        held.unsavedLanes().stream().anyMatch(lane -> subscribed.prefetches() || full.test(lane));
+        heldMessages.unsavedLanes().stream()
+            .anyMatch(lane -> subscribed.isPrefetching() || full.test(lane));
     return new NeededStore.Standstill(
-        held.list().stream().anyMatch(InFlightMessage::isRunning), unsaved, full);
+        heldMessages.listMessages().stream().anyMatch(InFlightMessage::isRunning), unsaved, full);
   }
 
   /**
@@ -109,13 +112,14 @@ final class Departure implements LaneAssignments.Leaving {
    * pass from member to member if all are cut off.
    */
   private boolean mayReturnMessages() {
-    return (subscribed.holdsLanesAlone() && !subscribed.prefetches())
+    return (subscribed.holdsLanesAlone() && !subscribed.isPrefetching())
         || Stream.concat(
-                arrival.unfinished().stream(), held.list().stream().map(one -> one.delivery))
+                arrival.undispatchedDeliveries().stream(),
+                heldMessages.listMessages().stream().map(one -> one.delivery))
             .allMatch(delivery -> delivery.attempt() == 1);
   }
 
-  private boolean mayStayAway() {
+  private boolean canStayOutOfGroup() {
     return subscribed.prefetching().map(Prefetching::mayStayAway).orElse(true);
   }
 
@@ -125,23 +129,27 @@ final class Departure implements LaneAssignments.Leaving {
    */
   @Override
   public Duration finishBeforeLeaving(IntPredicate leaving, Duration longest) {
-    if (closed || !(subscribed.prefetches() || wouldRedeliverMany(leaving))) {
+    if (closed || !(subscribed.isPrefetching() || wouldRedeliverMany(leaving))) {
       return longest;
     }
     Instant start = clock.instant();
-    Instant deadline = in(longest.dividedBy(2));
-    Instant graceEnds = in(RETRY_GRACE);
+    Instant deadline = deadlineAfter(longest.dividedBy(2));
+    Instant graceEnds = deadlineAfter(RETRY_GRACE);
     while (!gate.isHalted() && clock.instant().isBefore(deadline)) {
-      int room = subscribed.rooms().left();
-      subscribed.prefetching().ifPresent(ahead -> arrival.take(ahead.takePrefetched(room)));
+      int room = subscribed.laneRooms().remainingCapacity();
+      subscribed
+          .prefetching()
+          .ifPresent(ahead -> arrival.acceptDeliveries(ahead.takePrefetched(room)));
       List<LaneMessages> left =
-          held.all().stream().filter(lane -> leaving.test(lane.lane) && lane.messages > 0).toList();
-      if (left.stream().anyMatch(lane -> RunnableMessages.in(lane) > 0)) {
-        graceEnds = in(RETRY_GRACE);
+          heldMessages.allLanes().stream()
+              .filter(lane -> leaving.test(lane.lane) && lane.messageCount > 0)
+              .toList();
+      if (left.stream().anyMatch(lane -> RunnableMessages.countInLane(lane) > 0)) {
+        graceEnds = deadlineAfter(RETRY_GRACE);
       } else if ((left.isEmpty() && room > 0) || !clock.instant().isBefore(graceEnds)) {
         break;
       }
-      int share = Math.max(1, left.stream().mapToInt(lane -> lane.messages).sum() / 2);
+      int share = Math.max(1, left.stream().mapToInt(lane -> lane.messageCount).sum() / 2);
       settlement.awaitAndSettleAll(share);
     }
     Duration rest = longest.minus(Duration.between(start, clock.instant()));
@@ -154,27 +162,27 @@ final class Departure implements LaneAssignments.Leaving {
    */
   private boolean wouldRedeliverMany(IntPredicate leaving) {
     long ahead = 0;
-    for (LaneMessages lane : held.all()) {
+    for (LaneMessages lane : heldMessages.allLanes()) {
       InFlightMessage oldest = lane.oldest();
       if (oldest != null && !oldest.isFailing() && leaving.test(lane.lane)) {
-        ahead += lane.takenAfter(oldest) + 1 - lane.messages;
+        ahead += lane.arrivalsAfter(oldest) + 1 - lane.messageCount;
       }
     }
-    return subscribed.holdsLanesAlone() && ahead > FEW_REPEATS;
+    return subscribed.holdsLanesAlone() && ahead > MAX_TOLERATED_REDELIVERIES;
   }
 
   @Override
   public void settleUntilIdle(List<LaneMessages> leaving, Duration longest) {
-    Instant deadline = in(longest);
-    while (LaneMessages.running(leaving) > 0 && clock.instant().isBefore(deadline)) {
+    Instant deadline = deadlineAfter(longest);
+    while (LaneMessages.runningCount(leaving) > 0 && clock.instant().isBefore(deadline)) {
       settlement.awaitAndSettleAll(1);
     }
     settlement.settleAll();
   }
 
-  private Instant in(Duration wait) {
+  private Instant deadlineAfter(Duration wait) {
     Instant then = clock.instant().plusNanos(SteadyClock.nanos(wait));
-    return then.isBefore(leaveBy) ? then : leaveBy;
+    return then.isBefore(leaveDeadline) ? then : leaveDeadline;
   }
 
   /**
@@ -185,43 +193,43 @@ final class Departure implements LaneAssignments.Leaving {
    * @param settledEarlier how many messages earlier loops acknowledged
    */
   DrainReport drain(Duration longest, long settledEarlier) {
-    leaveBy = in(longest);
+    leaveDeadline = deadlineAfter(longest);
     // A transport that does not prefetch is not polled while messages are finished, so that may
     // take only as long as in a rebalance.
     Duration finishing =
-        subscribed.prefetches()
+        subscribed.isPrefetching()
             ? longest
             : Collections.min(List.of(longest, settings.leaveWithin()));
-    whileClosing(() -> finishBeforeLeaving(lane -> true, finishing));
+    runClosingStep(() -> finishBeforeLeaving(lane -> true, finishing));
     closed = true;
-    List<InFlightMessage> arrived = held.list();
-    List<LaneMessages> leaving = held.close();
-    whileClosing(() -> awaitRunning(leaving));
-    List<InFlightMessage> inMemory = held.list();
-    held.remove(held.lanes());
+    List<InFlightMessage> arrived = heldMessages.listMessages();
+    List<LaneMessages> leaving = heldMessages.closeAllLanes();
+    runClosingStep(() -> awaitRunningHandlers(leaving));
+    List<InFlightMessage> inMemory = heldMessages.listMessages();
+    heldMessages.removeLanes(heldMessages.laneNumbers());
     close(); // revokes the lanes, which acknowledges what has finished since
-    int returned = (int) arrived.stream().filter(UnfinishedMessages::isReturned).count();
+    int returned = (int) arrived.stream().filter(UnfinishedMessages::willBeRedelivered).count();
     UnfinishedMessages left = new UnfinishedMessages(inMemory);
     return new DrainReport(
-        settledEarlier + settlement.settled(),
+        settledEarlier + settlement.settledCount(),
         returned,
-        LaneMessages.running(leaving),
-        left.byLane(),
-        left.named());
+        LaneMessages.runningCount(leaving),
+        left.countByLane(),
+        left.listForReport());
   }
 
-  private void awaitRunning(List<LaneMessages> leaving) {
-    while (LaneMessages.running(leaving) > 0 && clock.instant().isBefore(leaveBy)) {
+  private void awaitRunningHandlers(List<LaneMessages> leaving) {
+    while (LaneMessages.runningCount(leaving) > 0 && clock.instant().isBefore(leaveDeadline)) {
       settlement.awaitAndSettleAll(1);
       // An empty prefetch would refill.
-      if (held.messages() > 0 || !subscribed.prefetches()) {
+      if (heldMessages.messageCount() > 0 || !subscribed.isPrefetching()) {
         subscribed.subscription().poll(0, Duration.ZERO);
       }
     }
     settlement.settleAll();
   }
 
-  private void whileClosing(Runnable step) {
+  private void runClosingStep(Runnable step) {
     try {
       step.run();
     } catch (RuntimeException | Error broken) {
@@ -239,14 +247,15 @@ final class Departure implements LaneAssignments.Leaving {
    *
    * @param rest waits a moment, and returns false if the consumer is being closed
    */
-  void abandon(Throwable broken, BooleanSupplier rest) {
+  void abandonSubscription(Throwable broken, BooleanSupplier rest) {
     boolean mayReturn = mayReturnMessages();
     Optional<NeededStore> failed =
-        NeededGapStore.of(settings.gaps()).filter(store -> subscribed.gaps().couldNotClaim());
-    failed.ifPresent(stores::await);
-    dropAll();
-    monitor.broke(broken, held);
-    failed.ifPresent(store -> whileClosing(() -> awaitClaim(store, mayReturn, rest)));
+        NeededGapStore.of(settings.gapSettings())
+            .filter(store -> subscribed.gapTracker().hasFailedClaim());
+    failed.ifPresent(storeWatch::startWaitingFor);
+    dropAllLanes();
+    monitor.onSubscriptionFailed(broken, heldMessages);
+    failed.ifPresent(store -> runClosingStep(() -> awaitLaneClaim(store, mayReturn, rest)));
     close();
   }
 
@@ -254,38 +263,39 @@ final class Departure implements LaneAssignments.Leaving {
    * Stays in the group until the claim succeeds, or the store counts as lost. Joining anew before
    * that would only cost a rebalance and a delivery of each message.
    */
-  private void awaitClaim(NeededStore store, boolean mayReturn, BooleanSupplier rest) {
+  private void awaitLaneClaim(NeededStore store, boolean mayReturn, BooleanSupplier rest) {
     do {
-      stores.await(store);
-      while (stores.isSilent(store)) {
-        monitor.standsBy();
-        if ((stores.isLost(store) && mayReturn && mayStayAway()) || !rest.getAsBoolean()) {
+      storeWatch.startWaitingFor(store);
+      while (storeWatch.hasUnansweredProbe(store)) {
+        monitor.onStandby();
+        if ((storeWatch.isLost(store) && mayReturn && canStayOutOfGroup())
+            || !rest.getAsBoolean()) {
           return;
         }
         subscribed.subscription().poll(0, Duration.ZERO);
       }
-    } while (subscribed.gaps().stillCannotClaim());
+    } while (subscribed.gapTracker().retryOfClaimFails());
   }
 
   /** Leaves the group at once, since nothing can be finished without this store. */
-  void leaveWithout(NeededStore lost) {
-    stores.await(lost);
-    dropAll();
-    monitor.standsBy();
+  void leaveForLostStore(NeededStore lost) {
+    storeWatch.startWaitingFor(lost);
+    dropAllLanes();
+    monitor.onStandby();
     close();
   }
 
-  private void dropAll() {
+  private void dropAllLanes() {
     closed = true;
-    settlement.abandon();
-    subscribed.lanes().lost(Set.copyOf(held.lanes()));
-    meters.seen(held);
-    backlog.heldBacklog().update(held, 0, settlement.settled());
+    settlement.markAbandoned();
+    subscribed.assignments().lost(Set.copyOf(heldMessages.laneNumbers()));
+    meters.updateOldestMessageAge(heldMessages);
+    backlog.heldBacklog().update(heldMessages, 0, settlement.settledCount());
   }
 
   void close() {
     closed = true;
-    subscribed.gaps().end();
+    subscribed.gapTracker().stopTracking();
     try {
       subscribed.subscription().close();
     } catch (RuntimeException | Error failure) {

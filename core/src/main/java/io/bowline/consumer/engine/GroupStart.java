@@ -22,7 +22,7 @@ public record GroupStart(Optional<Instant> time) {
   private static final Logger log = LoggerFactory.getLogger(GroupStart.class);
 
   /** How far the clock that chose the time may be ahead. */
-  private static final Duration SKEW = Duration.ofMinutes(1);
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
   /**
    * Stores the positions of the group, unless it has some. Call it only before the first join: if a
@@ -30,13 +30,14 @@ public record GroupStart(Optional<Instant> time) {
    *
    * @param progress null without a gap store
    */
-  void apply(Transport transport, SubscriptionSpec spec, @Nullable GapStore progress, Instant now) {
-    if (time.filter(now.plus(SKEW)::isBefore).isPresent()) {
+  void storeInitialPositions(
+      Transport transport, SubscriptionSpec spec, @Nullable GapStore progress, Instant now) {
+    if (time.filter(now.plus(MAX_CLOCK_SKEW)::isBefore).isPresent()) {
       throw new IllegalStateException(
           "Consumer %s of %s is not started: it is to start at %s, which is in the future. Check the time and its zone"
               .formatted(spec.group(), spec.topic(), time.get()));
     }
-    if (time.isEmpty() && progress != null && hasRead(progress, spec)) {
+    if (time.isEmpty() && progress != null && hasSavedProgress(progress, spec)) {
       log.info(
           "Group {} does not start at the newest message of topic {}: its gap store shows that it"
               + " is not new",
@@ -74,7 +75,7 @@ public record GroupStart(Optional<Instant> time) {
    * Whether the gap store shows that the group has read the topic before. A broker may have
    * forgotten a group that was idle, whose backlog must not be skipped.
    */
-  private static boolean hasRead(GapStore progress, SubscriptionSpec spec) {
+  private static boolean hasSavedProgress(GapStore progress, SubscriptionSpec spec) {
     try {
       return progress.read(spec.topic(), spec.group()).values().stream()
           .anyMatch(chains -> !chains.isEmpty());

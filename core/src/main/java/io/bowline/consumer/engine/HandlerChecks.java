@@ -41,7 +41,7 @@ public final class HandlerChecks {
    * The most inboxes and version guards inside the user's handler that are checked; a handler might
    * open one for each message.
    */
-  private static final int MOST_HIDDEN = 1_000;
+  private static final int MAX_NESTED_HANDLERS = 1_000;
 
   private final Connected broker;
   private final ConsumerSettings settings;
@@ -51,16 +51,16 @@ public final class HandlerChecks {
    * For each inbox or version guard that this consumer has registered with, the action that
    * deregisters it.
    */
-  private final Map<Object, Runnable> served = new ConcurrentHashMap<>();
+  private final Map<Object, Runnable> deregistrationsByOwner = new ConcurrentHashMap<>();
 
   /** The stores of this consumer, as far as they are known. */
   private final Set<Object> stores = new CopyOnWriteArraySet<>();
 
-  private final OncePerMinute warnings = new OncePerMinute();
-  private Consumer<NeededStore> databases = store -> {};
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private Consumer<NeededStore> databaseListener = store -> {};
   private boolean closed;
-  private volatile boolean guarded;
-  private volatile @Nullable String risk;
+  private volatile boolean hasVersionGuard;
+  private volatile @Nullable String versionGuardRisk;
 
   /**
    * Checks the handler and registers the consumer with it. Must be followed by {@link #close}.
@@ -72,50 +72,57 @@ public final class HandlerChecks {
     this.settings = settings;
     this.handler = handler;
     Optional<String> refusal =
-        refusal(handler).or(() -> refusal(settings.dedupe())).or(this::unusedIdHeader);
+        findRefusalReason(handler)
+            .or(() -> findRefusalReason(settings.dedupeStore()))
+            .or(this::describeUnusedIdHeader);
     if (refusal.isPresent()) {
-      throw new IllegalStateException(who() + " is not started: " + refusal.get());
+      throw new IllegalStateException(describeConsumer() + " is not started: " + refusal.get());
     }
     if (handler instanceof DeduplicatingHandler bound) {
       bound.database().checkAtStart();
       stores.addAll(List.of(bound, bound.database()));
-      served.put(handler, bound.serve(settings.topic(), settings.group()));
+      deregistrationsByOwner.put(
+          handler, bound.registerConsumer(settings.topic(), settings.group()));
     }
-    noteIfGuard(handler);
+    recordIfVersionGuard(handler);
     StoreSettings retries = settings.retryStore();
     Stream.of(
-            settings.dedupe(),
-            settings.attempts(),
+            settings.dedupeStore(),
+            settings.attemptStore(),
             settings.sentLog(),
-            settings.gaps().store(),
+            settings.gapSettings().store(),
             retries == null ? null : retries.store())
         .filter(Objects::nonNull)
         .forEach(stores::add);
   }
 
-  Optional<PlacementStore> placements() {
+  Optional<PlacementStore> placementStore() {
     return PlacementStore.of(handler);
   }
 
   /** Reports the database of each inbox or version guard, as soon as it is known. */
   synchronized void forEachDatabase(Consumer<NeededStore> listener) {
-    databases = listener;
+    databaseListener = listener;
     if (handler instanceof DeduplicatingHandler bound) {
       listener.accept(bound.database());
     }
   }
 
-  private String who() {
+  private String describeConsumer() {
     return "Consumer " + settings.group() + " of " + settings.topic();
   }
 
-  private Optional<String> refusal(@Nullable Object part) {
-    return starves(part)
-        .or(() -> part instanceof Remembers memory ? forgetsTooEarly(memory) : Optional.empty());
+  private Optional<String> findRefusalReason(@Nullable Object part) {
+    return describeGuardStarvation(part)
+        .or(
+            () ->
+                part instanceof Remembers memory
+                    ? describeTooShortRetention(memory)
+                    : Optional.empty());
   }
 
-  private Optional<String> unusedIdHeader() {
-    boolean used = handler instanceof Remembers || settings.dedupe() != null;
+  private Optional<String> describeUnusedIdHeader() {
+    boolean used = handler instanceof Remembers || settings.dedupeStore() != null;
     return used || settings.identity().header() == null
         ? Optional.empty()
         : Optional.of(
@@ -123,16 +130,16 @@ public final class HandlerChecks {
                 + " start directly, add a dedupe store, or remove idHeader");
   }
 
-  private static boolean isGuard(@Nullable Object part) {
-    return part instanceof DeduplicatingHandler bound && bound.reorders();
+  private static boolean isVersionGuard(@Nullable Object part) {
+    return part instanceof DeduplicatingHandler bound && bound.canReorder();
   }
 
   /** Why a version guard would wait in vain for messages that the consumer keeps from it. */
-  private Optional<String> starves(@Nullable Object part) {
-    if (!isGuard(part)) {
+  private Optional<String> describeGuardStarvation(@Nullable Object part) {
+    if (!isVersionGuard(part)) {
       return Optional.empty();
     }
-    if (settings.filters()) {
+    if (settings.hasMessageFilter()) {
       return Optional.of(
           "a version guard waits for every version of a key, also for those that a filter drops."
               + " Return early from the guard's handler instead");
@@ -151,107 +158,114 @@ public final class HandlerChecks {
     return Optional.empty();
   }
 
-  private void noteIfGuard(Object part) {
-    if (!isGuard(part) || guarded) {
+  private void recordIfVersionGuard(Object part) {
+    if (!isVersionGuard(part) || hasVersionGuard) {
       return;
     }
-    guarded = true;
+    hasVersionGuard = true;
     if (settings.shedding() != null) {
       log.warn(
           "{} sheds only messages without a number of their key: its version guard waits for every"
               + " version, so a shed one would stop its key",
-          who());
+          describeConsumer());
     }
-    risk = starves(part).orElse(null);
-    if (risk == null && settings.dedupe() != null) {
-      risk =
+    versionGuardRisk = describeGuardStarvation(part).orElse(null);
+    if (versionGuardRisk == null && settings.dedupeStore() != null) {
+      versionGuardRisk =
           "a version guard waits for every version of a key, also for one that the dedupe store"
               + " skips because its id was used before. Remove the dedupe store, since the guard"
               + " skips duplicates itself";
-      log.warn("{} is DEGRADED: {}", who(), risk);
+      log.warn("{} is DEGRADED: {}", describeConsumer(), versionGuardRisk);
     }
   }
 
   /** Whether the message may be shed, which takes it out of the order of its key. */
   boolean mayShed(Received message) {
-    return !guarded || message.stamp().flatMap(Stamp::keyNumber).isEmpty();
+    return !hasVersionGuard || message.stamp().flatMap(Stamp::keyNumber).isEmpty();
   }
 
   /** What may stop keys or lose data although the consumer runs, for its health. */
-  List<String> risks() {
+  List<String> healthRisks() {
     return Stream.concat(
-            Stream.ofNullable(risk), stores.stream().flatMap(store -> AtRisk.of(store).stream()))
+            Stream.ofNullable(versionGuardRisk),
+            stores.stream().flatMap(store -> AtRisk.of(store).stream()))
         .distinct()
         .toList();
   }
 
   /** The greatest lag of the purges of this consumer's stores, in seconds. */
-  double purgeLag() {
+  double purgeLagSeconds() {
     return stores.stream().mapToDouble(Purging::lagSeconds).max().orElse(0);
   }
 
-  private Optional<String> forgetsTooEarly(Remembers memory) {
+  private Optional<String> describeTooShortRetention(Remembers memory) {
     boolean copies =
         settings.deadLetterTopic() != null
             || settings.shedding() != null
             || settings.retryStore() != null;
-    RedeliveryWindow window = settings.window().kept(broker.retentions().of(settings.topic()));
+    RedeliveryWindow window =
+        settings.redeliveryWindow().extendedToRetention(broker.retentions().of(settings.topic()));
     return new RedeliveryWindowCheck(settings.retry(), settings.stuckAfter(), window, copies)
-        .refusal(memory);
+        .findRefusalReason(memory);
   }
 
   /**
    * Checks an inbox or version guard that the user's handler calls. If it serves another group,
    * messages would be lost, so they are postponed. Other mismatches are only risks.
    */
-  private synchronized void checkHidden(DeduplicatingHandler hidden, Object owner) {
-    if (closed || served.containsKey(owner) || served.size() >= MOST_HIDDEN) {
+  private synchronized void checkNestedHandler(DeduplicatingHandler hidden, Object owner) {
+    if (closed
+        || deregistrationsByOwner.containsKey(owner)
+        || deregistrationsByOwner.size() >= MAX_NESTED_HANDLERS) {
       return;
     }
     try {
-      served.put(owner, hidden.serve(settings.topic(), settings.group()));
+      deregistrationsByOwner.put(
+          owner, hidden.registerConsumer(settings.topic(), settings.group()));
     } catch (IllegalStateException shared) {
       throw new Postponed(
-          who()
+          describeConsumer()
               + " keeps its messages, since its handler calls an inbox or version guard of"
               + " another group",
           shared);
     }
     // A member must not leave its group because one of several resources is away.
     if (settings.bulkheads() == null) {
-      databases.accept(hidden.database());
+      databaseListener.accept(hidden.database());
     }
     stores.addAll(List.of(hidden, hidden.database()));
-    noteIfGuard(hidden);
-    refusal(hidden)
-        .filter(why -> warnings.allows("hidden"))
+    recordIfVersionGuard(hidden);
+    findRefusalReason(hidden)
+        .filter(why -> warningThrottle.allows("hidden"))
         .ifPresent(
             why ->
                 log.warn(
-                    "{} calls an inbox or version guard that does not suit it: {}", who(), why));
+                    "{} calls an inbox or version guard that does not suit it: {}",
+                    describeConsumer(),
+                    why));
   }
 
-  CurrentCall.Checks during(Call call) {
+  CurrentCall.Checks checksForCall(Call call) {
     return new CurrentCall.Checks() {
-      private boolean remembered = settings.dedupe() != null;
+      private boolean isDeduplicated = settings.dedupeStore() != null;
 
       @Override
-      public void announce(DeduplicatingHandler called, Object owner) {
-        remembered |= called instanceof Remembers;
-        if (!called.equals(handler) && !served.containsKey(owner)) {
-          checkHidden(called, owner);
+      public void announceHandler(DeduplicatingHandler called, Object owner) {
+        isDeduplicated |= called instanceof Remembers;
+        if (!called.equals(handler) && !deregistrationsByOwner.containsKey(owner)) {
+          checkNestedHandler(called, owner);
         }
       }
 
       @Override
-      public void skipped() {
-        call.skipped = true;
+      public void markSkipped() {
+        call.handlerSkipped = true;
       }
 
       @Override
       public @Nullable Class<?> fatalClassOf(Throwable failure) {
         return settings
-            .failures()
+            .failureClasses()
             .fatalClassOf(failure instanceof FailedInBatch named ? named.failure() : failure);
       }
 
@@ -268,7 +282,7 @@ public final class HandlerChecks {
       @Override
       public boolean wouldSkip(
           String topic, String id, Map<String, String> headers, @Nullable String tag) {
-        return remembered
+        return isDeduplicated
             && topic.equals(settings.topic())
             && settings.subscription().tags().passes(tag)
             && call.messages().stream()
@@ -284,7 +298,7 @@ public final class HandlerChecks {
    */
   public synchronized void close() {
     closed = true;
-    served.values().forEach(Runnable::run);
-    served.clear();
+    deregistrationsByOwner.values().forEach(Runnable::run);
+    deregistrationsByOwner.clear();
   }
 }

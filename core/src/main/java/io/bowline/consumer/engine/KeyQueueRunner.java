@@ -37,14 +37,14 @@ final class KeyQueueRunner {
   private final HandlerCall handler;
   private final int concurrency;
   private final CallHooks hooks;
-  private final ReadyKeys ready;
+  private final ReadyKeys readyKeys;
   private final QueueSteps steps;
   private final FailureHandler failureHandler;
   private final Diversions diversions;
-  private final Consumer<KeyQueue> schedule;
+  private final Consumer<KeyQueue> scheduleQueue;
   private final @Nullable Batching batching;
   private final @Nullable Bulkheads bulkheads;
-  private volatile int inMemory;
+  private volatile int heldMessageCount;
 
   /**
    * The steps that a message passes on a handler thread. A feature that is off is not among them.
@@ -56,7 +56,7 @@ final class KeyQueueRunner {
       Diversions diversions,
       @Nullable Batching batching,
       CallHooks hooks,
-      FailureHandler failures) {}
+      FailureHandler failureHandler) {}
 
   /**
    * Creates the runner of one consumer.
@@ -67,22 +67,22 @@ final class KeyQueueRunner {
     this.steps = steps;
     this.threads = steps.threads();
     this.scheduler = steps.scheduler();
-    this.ready = steps.ready();
-    this.schedule = steps::schedule;
+    this.readyKeys = steps.readyKeys();
+    this.scheduleQueue = steps::schedule;
     this.handler = handler;
     this.concurrency = concurrency;
     this.bulkheads = stages.bulkheads;
     this.diversions = stages.diversions;
     this.batching = stages.batching;
     this.hooks = stages.hooks;
-    this.failureHandler = stages.failures;
-    Runnable woken = () -> serve(true);
-    ready.wakeBy(() -> threads.executeYielding(woken));
+    this.failureHandler = stages.failureHandler;
+    Runnable woken = () -> runReadyQueues(true);
+    readyKeys.setWakeAction(() -> threads.executeYielding(woken));
   }
 
   /** The most messages of one call of the handler. */
-  int largestBatch() {
-    return handler.most();
+  int maxBatchSize() {
+    return handler.maxBatchSize();
   }
 
   /**
@@ -90,30 +90,30 @@ final class KeyQueueRunner {
    *
    * @param held how many messages are in memory, with these
    */
-  void add(List<InFlightMessage> arrived, int held) {
-    inMemory = held;
+  void addArrivedMessages(List<InFlightMessage> arrived, int held) {
+    heldMessageCount = held;
     List<KeyQueue> idle = scheduler.add(arrived);
     if (!idle.isEmpty()) {
-      ready.add(idle);
+      readyKeys.add(idle);
     }
   }
 
   /** Runs waiting queues on this thread, until there is none or another task needs the thread. */
-  private void serve(boolean woken) {
-    for (KeyQueue queue = ready.take(woken); queue != null; queue = ready.take(false)) {
+  private void runReadyQueues(boolean woken) {
+    for (KeyQueue queue = readyKeys.take(woken); queue != null; queue = readyKeys.take(false)) {
       boolean asFailing = queue.takenAsFailing;
-      if (run(queue) != CallResult.ASYNC_PENDING) {
-        ready.ended(asFailing);
+      if (runQueue(queue) != CallResult.ASYNC_PENDING) {
+        readyKeys.onQueueRunEnded(asFailing);
       }
-      if (mustYield()) {
-        ready.leave();
+      if (mustYieldThread()) {
+        readyKeys.handOverToOtherThread();
         return;
       }
     }
   }
 
-  private boolean mustYield() {
-    return threads.anyTaskWaits() || threads.isStopped();
+  private boolean mustYieldThread() {
+    return threads.hasWaitingTask() || threads.isStopped();
   }
 
   /** How the work on a queue, or one call for it, has ended. */
@@ -126,12 +126,12 @@ final class KeyQueueRunner {
     ASYNC_PENDING
   }
 
-  private CallResult run(KeyQueue queue) {
+  private CallResult runQueue(KeyQueue queue) {
     while (true) {
       try {
-        return bulkheads == null ? advance(queue) : advanceWithPermit(queue, bulkheads);
+        return bulkheads == null ? processMessages(queue) : advanceWithPermit(queue, bulkheads);
       } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
-        if (!steps.restored(queue, broken)) {
+        if (!steps.recoverQueue(queue, broken)) {
           return CallResult.OVER;
         }
       }
@@ -146,7 +146,7 @@ final class KeyQueueRunner {
       return CallResult.OVER;
     }
     try {
-      return advance(queue);
+      return processMessages(queue);
     } finally {
       KeyQueue next = limits.releasePermit(resource);
       if (next != null) {
@@ -159,26 +159,27 @@ final class KeyQueueRunner {
    * Processes one message of the queue, and more while nothing else waits. Passing the queue on to
    * another thread is the last thing done.
    */
-  private CallResult advance(KeyQueue queue) {
+  private CallResult processMessages(KeyQueue queue) {
     InFlightMessage inFlight = scheduler.front(queue);
     while (inFlight != null) {
       boolean called = false;
       if (!inFlight.isDone()) {
         Call call = new Call(queue, inFlight);
-        if (diversions.take(queue, inFlight) || !hooks.gate().admits(call, schedule)) {
+        if (diversions.tryDivert(queue, inFlight) || !hooks.gate().tryAdmit(call, scheduleQueue)) {
           return CallResult.OVER;
         }
-        called = inFlight.begin();
+        called = inFlight.tryBeginWork();
         if (!called) {
-          hooks.gate().cancel(call);
+          hooks.gate().cancelCall(call);
         }
-        CallResult result = called ? work(call) : CallResult.DONE;
+        CallResult result = called ? fillBatchAndInvoke(call) : CallResult.DONE;
         if (result != CallResult.DONE) {
           return result;
         }
       }
-      inFlight = scheduler.next(queue);
-      if (inFlight != null && (bulkheads != null || (called && givesWay(queue, inFlight)))) {
+      inFlight = scheduler.advanceToNextMessage(queue);
+      if (inFlight != null
+          && (bulkheads != null || (called && shouldYieldToOtherQueues(queue, inFlight)))) {
         steps.schedule(queue);
         break;
       }
@@ -186,10 +187,10 @@ final class KeyQueueRunner {
     return CallResult.OVER;
   }
 
-  private boolean givesWay(KeyQueue queue, InFlightMessage next) {
-    return mustYield()
+  private boolean shouldYieldToOtherQueues(KeyQueue queue, InFlightMessage next) {
+    return mustYieldThread()
         || queue.takenAsFailing
-        || (ready.anyWaits() && (!next.source.isBroker() || !isHot(queue)));
+        || (readyKeys.hasWaitingQueue() && (!next.source.isBroker() || !isHotKey(queue)));
   }
 
   /**
@@ -197,50 +198,50 @@ final class KeyQueueRunner {
    * others together, so each of its pauses would delay its lane. That is so for at most half of the
    * handlers.
    */
-  private boolean isHot(KeyQueue queue) {
-    return (long) queue.length * concurrency > 2L * inMemory;
+  private boolean isHotKey(KeyQueue queue) {
+    return (long) queue.length * concurrency > 2L * heldMessageCount;
   }
 
-  private CallResult work(Call call) {
+  private CallResult fillBatchAndInvoke(Call call) {
     try {
       // A probe of an open circuit must not fail because of another message.
-      if (batching != null && !hooks.gate().isBroken()) {
-        batching.fill(call);
+      if (batching != null && !hooks.gate().isCircuitOpen()) {
+        batching.fillBatch(call);
       }
-      return invoke(call);
+      return invokeHandler(call);
     } catch (Throwable broken) {
-      abandon(call);
+      abandonCall(call);
       throw broken;
     }
   }
 
   /** Cleans up after a failure of the engine; the caller restores the queue that leads the call. */
-  private void abandon(Call call) {
+  private void abandonCall(Call call) {
     for (int i = 1; i < call.size(); i++) {
-      call.messages().get(i).restored();
+      call.messages().get(i).resetAfterEngineFailure();
     }
-    steps.releaseJoined(call);
-    hooks.gate().cancel(call);
+    steps.releaseJoinedQueues(call);
+    hooks.gate().cancelCall(call);
   }
 
-  private CallResult invoke(Call call) {
+  private CallResult invokeHandler(Call call) {
     call.sharesTransaction = handler.isSharingTransactions();
-    hooks.began(call);
+    hooks.onCallStarted(call);
     CompletionStage<?> stage = null;
     Throwable thrown = null;
-    Throwable known = call.first.attempts.takeFailureInBatch();
+    Throwable known = call.firstMessage.attempts.takeFailureInBatch();
     try {
-      if (hooks.mayCall(call)) {
+      if (hooks.claimAndCountAttempt(call)) {
         thrown = known;
-        stage = known == null ? handler.call(call) : null;
+        stage = known == null ? handler.invokeHandler(call) : null;
       }
     } catch (Throwable failure) { // an Error of user code must not cost the message, nor the queue
       thrown = failure;
     }
     // A handler's interrupt flag must not reach a store or the next call.
     Thread.interrupted();
-    if (stage == null || isDone(stage)) {
-      return ended(call, thrown) ? CallResult.DONE : CallResult.OVER;
+    if (stage == null || hasCompletedNormally(stage)) {
+      return completeCall(call, thrown) ? CallResult.DONE : CallResult.OVER;
     }
     AsyncCompletion end = new AsyncCompletion(call);
     try {
@@ -251,7 +252,7 @@ final class KeyQueueRunner {
     return CallResult.ASYNC_PENDING;
   }
 
-  private static boolean isDone(CompletionStage<?> stage) {
+  private static boolean hasCompletedNormally(CompletionStage<?> stage) {
     return stage instanceof CompletableFuture<?> future
         && future.isDone()
         && !future.isCompletedExceptionally();
@@ -260,7 +261,7 @@ final class KeyQueueRunner {
   /** Receives the end of an asynchronous call, on any thread; a second end is ignored. */
   private final class AsyncCompletion implements BiConsumer<@Nullable Object, @Nullable Throwable> {
     private final Call call;
-    private final AtomicBoolean heard = new AtomicBoolean();
+    private final AtomicBoolean completionReceived = new AtomicBoolean();
 
     AsyncCompletion(Call call) {
       this.call = call;
@@ -268,24 +269,24 @@ final class KeyQueueRunner {
 
     @Override
     public void accept(@Nullable Object value, @Nullable Throwable failure) {
-      if (heard.compareAndSet(false, true)) {
+      if (completionReceived.compareAndSet(false, true)) {
         threads.execute(
             () -> {
               boolean asFailing = call.queue.takenAsFailing;
-              steps.take(call.queue, () -> resume(failure));
-              ready.ended(asFailing);
-              serve(false);
+              steps.runStep(call.queue, () -> resumeQueue(failure));
+              readyKeys.onQueueRunEnded(asFailing);
+              runReadyQueues(false);
             });
       }
     }
 
-    private void resume(@Nullable Throwable failure) {
+    private void resumeQueue(@Nullable Throwable failure) {
       try {
-        if (ended(call, failure) && scheduler.next(call.queue) != null) {
+        if (completeCall(call, failure) && scheduler.advanceToNextMessage(call.queue) != null) {
           steps.schedule(call.queue);
         }
       } catch (Throwable broken) {
-        abandon(call);
+        abandonCall(call);
         throw broken;
       }
     }
@@ -295,34 +296,34 @@ final class KeyQueueRunner {
    * Processes the result of a call, and returns whether the queue may continue with the next
    * message at once.
    */
-  private boolean ended(Call call, @Nullable Throwable thrown) {
+  private boolean completeCall(Call call, @Nullable Throwable thrown) {
     FailedInBatch named = thrown instanceof FailedInBatch inBatch ? inBatch : null;
     Throwable cause = named == null ? thrown : named.failure();
     Throwable failure =
-        hooks.recordProcessed(call, cause == null ? null : WrappedFailure.unwrapped(cause));
-    boolean counts = hooks.ended(call, failure);
-    call.queue.callEnded(failure == null);
+        hooks.recordProcessed(call, cause == null ? null : WrappedFailure.unwrap(cause));
+    boolean counts = hooks.onCallEnded(call, failure);
+    call.queue.onCallEnded(failure == null);
     if (failure == null) {
       call.finish();
-      if (batching != null && !call.skipped) {
-        batching.succeeded();
+      if (batching != null && !call.handlerSkipped) {
+        batching.onCallSucceeded();
       }
     } else if (named != null && call.size() > 1 && call.finishBefore(named, counts)) {
-      call.first.end();
-      steps.releaseJoined(call);
+      call.firstMessage.endWork();
+      steps.releaseJoinedQueues(call);
       steps.schedule(call.queue);
       return false;
-    } else if (call.first.lane.isOpen()) {
-      if (batching == null || !batching.failed(call, failure, counts)) {
-        failureHandler.failed(call, failure, counts);
+    } else if (call.firstMessage.lane.isOpen()) {
+      if (batching == null || !batching.tryHandleFailure(call, failure, counts)) {
+        failureHandler.onCallFailed(call, failure, counts);
       }
       return false;
     } else {
       // The lane is closed, so the message is redelivered elsewhere. The failure does not
       // count: a closing may have caused it.
-      call.first.end();
+      call.firstMessage.endWork();
     }
-    steps.releaseJoined(call);
+    steps.releaseJoinedQueues(call);
     return true;
   }
 }

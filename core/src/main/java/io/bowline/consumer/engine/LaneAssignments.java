@@ -22,14 +22,14 @@ final class LaneAssignments implements LaneListener {
   private static final Logger log = LoggerFactory.getLogger(LaneAssignments.class);
 
   private final ConsumerSettings settings;
-  private final HeldMessages held;
+  private final HeldMessages heldMessages;
   private final GapTracker gaps;
-  private final MisplacedMessages misplaced;
+  private final MisplacedMessages misplacedMessages;
   private final ConsumerMeters meters;
   private final StoreWatch stores;
   private final HealthMonitor monitor;
   private final Supplier<Leaving> departure;
-  private final Set<Integer> owned = new HashSet<>();
+  private final Set<Integer> ownedLanes = new HashSet<>();
 
   /** Lets the handlers of revoked lanes finish. */
   interface Leaving {
@@ -50,13 +50,13 @@ final class LaneAssignments implements LaneListener {
       ConsumerMeters meters,
       StoreWatch stores,
       HealthMonitor monitor,
-      HeldMessages held,
+      HeldMessages heldMessages,
       GapTracker gaps,
-      MisplacedMessages misplaced,
+      MisplacedMessages misplacedMessages,
       Supplier<Leaving> departure) {
-    this.misplaced = misplaced;
+    this.misplacedMessages = misplacedMessages;
     this.settings = settings;
-    this.held = held;
+    this.heldMessages = heldMessages;
     this.gaps = gaps;
     this.meters = meters;
     this.stores = stores;
@@ -64,27 +64,27 @@ final class LaneAssignments implements LaneListener {
     this.departure = departure;
   }
 
-  int owned() {
-    return owned.size();
+  int ownedLaneCount() {
+    return ownedLanes.size();
   }
 
   @Override
   public void assigned(Set<Integer> lanes) {
-    owned.addAll(lanes);
-    gaps.assigned(lanes);
-    misplaced.forget(lanes);
-    meters.lanesAssigned(lanes.size());
+    ownedLanes.addAll(lanes);
+    gaps.onLanesAssigned(lanes);
+    misplacedMessages.forgetSeals(lanes);
+    meters.countAssignedLanes(lanes.size());
     log.info("Group {} of {}: lanes {} assigned", settings.group(), settings.topic(), lanes);
   }
 
   @Override
   public void revoking(Set<Integer> lanes) {
     Duration rest = departure.get().finishBeforeLeaving(lanes::contains, settings.leaveWithin());
-    owned.removeAll(lanes);
-    List<LaneMessages> leaving = held.remove(lanes);
+    ownedLanes.removeAll(lanes);
+    List<LaneMessages> leaving = heldMessages.removeLanes(lanes);
     departure.get().settleUntilIdle(leaving, rest);
-    gaps.forget(lanes);
-    meters.lanesRevoked(lanes.size());
+    gaps.forgetLanes(lanes);
+    meters.countRevokedLanes(lanes.size());
     log.info("Group {} of {}: lanes {} revoked", settings.group(), settings.topic(), lanes);
   }
 
@@ -93,12 +93,12 @@ final class LaneAssignments implements LaneListener {
     if (lanes.isEmpty()) {
       return;
     }
-    owned.removeAll(lanes);
-    held.remove(lanes);
-    gaps.forget(lanes);
-    meters.lanesLost(lanes.size());
-    if (stores.reason().isEmpty()) { // health reports a lost store itself
-      monitor.lostLanes();
+    ownedLanes.removeAll(lanes);
+    heldMessages.removeLanes(lanes);
+    gaps.forgetLanes(lanes);
+    meters.countLostLanes(lanes.size());
+    if (stores.healthReason().isEmpty()) { // health reports a lost store itself
+      monitor.onLanesLost();
     }
     log.warn(
         "Group {} of {}: lanes {} lost; their unfinished messages will be redelivered",
@@ -109,6 +109,6 @@ final class LaneAssignments implements LaneListener {
 
   @Override
   public void missed(Loss loss) {
-    gaps.missed(loss);
+    gaps.onBrokerLoss(loss);
   }
 }

@@ -8,17 +8,17 @@ import java.util.stream.Stream;
 /**
  * Decides whether a consumer may be a member of its group. It may not while it is cut off from a
  * store, or while its topic is on another broker. Confined to the polling thread, except {@link
- * #reasons}.
+ * #healthReasons}.
  */
-record Membership(StoreWatch stores, ConsumerHold hold) {
+record Membership(StoreWatch storeWatch, ConsumerHold hold) {
   /** Whether the consumer must not join at its start; waits for the broker and the store. */
   boolean mustStayOutAtStart() {
-    return hold.holdsAtStart();
+    return hold.mustWaitAtStart();
   }
 
   /** Whether a consumer that is out of its group must not join yet. */
   boolean mustStayOut() {
-    return stores.waits() || hold.holds(true);
+    return storeWatch.checkStillWaiting() || hold.mustStayOutOfGroup(true);
   }
 
   /**
@@ -27,16 +27,16 @@ record Membership(StoreWatch stores, ConsumerHold hold) {
    * @param idle whether it has no message in memory
    */
   boolean mustLeave(boolean idle) {
-    return hold.holds(idle);
+    return hold.mustStayOutOfGroup(idle);
   }
 
   /** Why the consumer stays out of its group, or may have to, for its health. */
-  List<String> reasons() {
-    return Stream.concat(hold.reason().stream(), stores.reason().stream()).toList();
+  List<String> healthReasons() {
+    return Stream.concat(hold.reason().stream(), storeWatch.healthReason().stream()).toList();
   }
 
   void close() {
     hold.close();
-    stores.close();
+    storeWatch.close();
   }
 }

@@ -23,30 +23,31 @@ final class MisplacedMessages {
   private static final Logger log = LoggerFactory.getLogger(MisplacedMessages.class);
 
   /** The number of lanes after the growth, by sealed lane. */
-  private final Map<Integer, Integer> sealed = new HashMap<>();
+  private final Map<Integer, Integer> laneCountBySealedLane = new HashMap<>();
 
   private final ConsumerMeters meters;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   MisplacedMessages(ConsumerMeters meters) {
     this.meters = meters;
   }
 
-  void sealed(int lane, int lanes) {
-    sealed.put(lane, lanes);
+  void onFinalSeal(int lane, int lanes) {
+    laneCountBySealedLane.put(lane, lanes);
   }
 
   /** Forgets the seals of these lanes, since their next assignment may begin before the seal. */
-  void forget(Set<Integer> lanes) {
-    sealed.keySet().removeAll(lanes);
+  void forgetSeals(Set<Integer> lanes) {
+    laneCountBySealedLane.keySet().removeAll(lanes);
   }
 
   /**
    * Reports the message if it is in the old lane of its key. Messages of other clients, which may
    * assign keys in their own way, are not checked.
    */
-  void arrived(Delivery delivery, Received message, Subscription subscription) {
-    Integer lanes = sealed.isEmpty() ? null : sealed.get(delivery.lane());
+  void reportIfMisplaced(Delivery delivery, Received message, Subscription subscription) {
+    Integer lanes =
+        laneCountBySealedLane.isEmpty() ? null : laneCountBySealedLane.get(delivery.lane());
     String key = lanes == null ? null : delivery.key();
     if (lanes == null || key == null || Lanes.of(key, lanes) == delivery.lane()) {
       return;
@@ -58,15 +59,15 @@ final class MisplacedMessages {
     if (message.stamp().isEmpty() || binaryKeyFits || addedByHand) {
       return;
     }
-    meters.misplaced();
-    if (warnings.allows("misplaced")) {
+    meters.countMisplacedMessage();
+    if (warningThrottle.allows("misplaced")) {
       log.warn(
           "{} was sent to the old lane of its key after the topic had grown to {} lanes: messages"
               + " of other producers may overtake it. Its producer {} was frozen, cannot move or is"
               + " of an older version. Logged at most once a minute",
           message,
           lanes,
-          UserText.escaped(message.stamp().orElseThrow().source()));
+          UserText.escape(message.stamp().orElseThrow().source()));
     }
   }
 }

@@ -36,89 +36,94 @@ final class PollLoop {
 
   private final ConsumerSettings settings;
   private final ConsumerParts parts;
-  private final HeldMessages held;
-  private final LaneRooms rooms;
+  private final HeldMessages heldMessages;
+  private final LaneRooms laneRooms;
   private final GapTracker gaps;
   private final Subscribed subscribed;
   private final PollWait pollWait;
-  private final RunnableMessages runnable;
+  private final RunnableMessages runnableMessages;
   private final Arrival arrival;
   private final Settlement settlement;
   private final Departure departure;
 
   private final SteadyClock clock;
-  private Instant nextDemand = Instant.MIN;
+  private Instant nextDemandReportAt = Instant.MIN;
 
   /** Whether handlers are so quick that a paused lane runs out of messages while a poll waits. */
   private boolean handlersAreQuick;
 
-  PollLoop(Transport transport, ConsumerSettings settings, ConsumerParts parts, ConsumerGaps lost) {
+  PollLoop(
+      Transport transport,
+      ConsumerSettings settings,
+      ConsumerParts parts,
+      ConsumerGaps consumerGaps) {
     this.settings = settings;
     this.parts = parts;
     this.clock = parts.machine().clock();
     // A limit that the user has set counts only the content of messages.
     int overhead = settings.maxBytes().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
-    this.held =
-        new HeldMessages(parts.earlier(), settings.group(), settings.orderPerLane(), overhead);
-    this.rooms =
+    this.heldMessages =
+        new HeldMessages(
+            parts.earlierDeliveries(), settings.group(), settings.orderPerLane(), overhead);
+    this.laneRooms =
         new LaneRooms(
-            held,
+            heldMessages,
             settings.subscription().maxUnsettled(),
-            parts.memory().bytes(),
+            parts.memoryShare().currentLimitBytes(),
             settings.concurrency(),
-            parts.worker().largestBatch());
-    Optional<NeededStore> gapStore = NeededGapStore.of(settings.gaps());
+            parts.queueRunner().maxBatchSize());
+    Optional<NeededStore> gapStore = NeededGapStore.of(settings.gapSettings());
     this.gaps =
         new GapTracker(
-            lost,
-            held,
+            consumerGaps,
+            heldMessages,
             parts.machine(),
-            () -> gapStore.filter(parts.stores()::isSilent).isPresent());
-    this.runnable = new RunnableMessages(settings.concurrency());
+            () -> gapStore.filter(parts.storeWatch()::hasUnansweredProbe).isPresent());
+    this.runnableMessages = new RunnableMessages(settings.concurrency());
     MisplacedMessages misplaced = new MisplacedMessages(parts.meters());
     LaneAssignments lanes =
         new LaneAssignments(
             settings,
             parts.meters(),
-            parts.stores(),
-            parts.monitor(),
-            held,
+            parts.storeWatch(),
+            parts.healthMonitor(),
+            heldMessages,
             gaps,
             misplaced,
             this::departure);
     Subscription subscription = transport.subscribe(settings.subscription(), lanes);
-    this.subscribed = new Subscribed(subscription, lanes, held, rooms, gaps);
-    this.pollWait = new PollWait(subscribed.pausing().deliversAfterSettling());
+    this.subscribed = new Subscribed(subscription, lanes, heldMessages, laneRooms, gaps);
+    this.pollWait = new PollWait(subscribed.lanePausing().deliversAfterSettling());
 
-    gaps.begin(subscription);
+    gaps.startTracking(subscription);
     this.settlement =
         new Settlement(
             settings.subscription(),
             parts.machine(),
-            parts.memory(),
+            parts.memoryShare(),
             parts.meters(),
-            parts.earlier(),
+            parts.earlierDeliveries(),
             subscribed);
     this.arrival =
         new Arrival(
             settings,
-            parts.earlier(),
+            parts.earlierDeliveries(),
             parts.meters(),
-            parts.worker(),
-            parts.listeners(),
+            parts.queueRunner(),
+            parts.arrivalListeners(),
             parts.threads(),
             subscribed,
             misplaced,
             pollWait,
-            settlement::finished);
+            settlement::onMessageFinished);
     this.departure =
         new Departure(
             settings,
             parts.gate(),
-            parts.monitor(),
+            parts.healthMonitor(),
             parts.meters(),
-            parts.backlog(),
-            parts.stores(),
+            parts.backlogMonitor(),
+            parts.storeWatch(),
             parts.machine(),
             subscribed,
             arrival,
@@ -126,17 +131,17 @@ final class PollLoop {
     if (!subscribed.holdsLanesAlone()) {
       checkSharedLanes();
     }
-    parts.memory().count(held::bytes);
+    parts.memoryShare().trackUsage(heldMessages::bytes);
   }
 
   private void checkSharedLanes() {
-    if (settings.needsOwnLanes()) {
+    if (settings.needsExclusiveLanes()) {
       departure.close();
       throw new IllegalStateException(
           "Consumer %s of %s is not started: order per lane needs one member for each lane, but this broker shares these lanes among members. Leave it out, and give messages that must stay in order the same key"
               .formatted(settings.group(), settings.topic()));
     }
-    if (parts.parked() != null) {
+    if (parts.parkedKeys() != null) {
       log.warn(
           "Group {} of {}: keys are parked by each member for itself, and this broker shares a lane"
               + " among members: with several members, messages behind a dead letter may be handled"
@@ -153,39 +158,42 @@ final class PollLoop {
    */
   Optional<NeededStore> pollOnce() {
     settlement.settleBeforePoll();
-    int room = room();
-    boolean allPaused = room == 0 || rooms.areAllPaused(subscribed.lanes().owned());
-    handlersAreQuick |= rooms.ranDry();
-    boolean awaits = allPaused || (handlersAreQuick && rooms.anyCatchesUp());
+    int room = updateRoomForPoll();
+    boolean allPaused =
+        room == 0 || laneRooms.areAllPaused(subscribed.assignments().ownedLaneCount());
+    handlersAreQuick |= laneRooms.hasPausedLaneRunEmpty();
+    boolean awaits = allPaused || (handlersAreQuick && laneRooms.hasBusyPausedLane());
     if (awaits) {
-      Duration longest = allPaused ? PollWait.FULL : PollWait.CATCH_UP;
-      handlersAreQuick &= settlement.awaitRoom(rooms.untilRoom(), longest);
-      room = room();
+      Duration longest = allPaused ? PollWait.ALL_PAUSED_WAIT : PollWait.CATCH_UP_WAIT;
+      handlersAreQuick &= settlement.awaitRoom(laneRooms.messagesUntilRoom(), longest);
+      room = updateRoomForPoll();
     }
     subscribed.prefetching().ifPresent(this::reportDemand);
-    Duration wait = awaits ? Duration.ZERO : pollWait.next(held.messages());
-    List<Delivery> deliveries = subscribed.subscription().poll(room, rooms, wait);
+    Duration wait = awaits ? Duration.ZERO : pollWait.nextWait(heldMessages.messageCount());
+    List<Delivery> deliveries = subscribed.subscription().poll(room, laneRooms, wait);
     if (room > 0 && deliveries.isEmpty() && !awaits) {
-      gaps.caughtUp(this::wasRead);
+      gaps.onCaughtUp(this::takeLaneWasReadable);
     }
-    arrival.take(deliveries);
-    gaps.report();
-    if (settlement.takeProgress() || held.messages() == 0 || parts.gate().isPaused()) {
-      parts.stores().moved();
+    arrival.acceptDeliveries(deliveries);
+    gaps.reportGaps();
+    if (settlement.takeProgress() || heldMessages.messageCount() == 0 || parts.gate().isPaused()) {
+      parts.storeWatch().recordProgress();
     }
-    if (!parts.monitor().polled(held, settled(), subscribed.subscription())) {
+    if (!parts
+        .healthMonitor()
+        .onPollCompleted(heldMessages, settledCount(), subscribed.subscription())) {
       return Optional.empty();
     }
-    parts.meters().seen(held);
-    int ownLanes = subscribed.holdsLanesAlone() ? subscribed.lanes().owned() : 0;
-    parts.backlog().heldBacklog().update(held, ownLanes, settled());
-    return departure.lostStore();
+    parts.meters().updateOldestMessageAge(heldMessages);
+    int ownLanes = subscribed.holdsLanesAlone() ? subscribed.assignments().ownedLaneCount() : 0;
+    parts.backlogMonitor().heldBacklog().update(heldMessages, ownLanes, settledCount());
+    return departure.findLostStore();
   }
 
-  private int room() {
-    rooms.limitBytes(parts.memory().bytes());
-    rooms.search(parts.gate().isBroken());
-    int room = rooms.update(subscribed.pausing().laneCount());
+  private int updateRoomForPoll() {
+    laneRooms.limitBytes(parts.memoryShare().currentLimitBytes());
+    laneRooms.setReadAheadForProbe(parts.gate().isCircuitOpen());
+    int room = laneRooms.recomputeRooms(subscribed.lanePausing().laneCount());
     return parts.gate().isPaused() ? 0 : room;
   }
 
@@ -193,26 +201,29 @@ final class PollLoop {
    * Whether the lane was neither paused, limited nor fenced, so that all that the broker had of it
    * could arrive.
    */
-  private boolean wasRead(int lane) {
-    return rooms.takeUnpaused(lane)
-        && subscribed.pausing().laneLimit(lane).isEmpty()
-        && !subscribed.pausing().fencedLanes().containsKey(lane);
+  private boolean takeLaneWasReadable(int lane) {
+    return laneRooms.takeStayedUnpaused(lane)
+        && subscribed.lanePausing().laneLimit(lane).isEmpty()
+        && !subscribed.lanePausing().fencedLanes().containsKey(lane);
   }
 
   private void reportDemand(Prefetching ahead) {
     Instant now = clock.instant();
-    if (now.isBefore(nextDemand)) {
+    if (now.isBefore(nextDemandReportAt)) {
       return;
     }
-    nextDemand = now.plus(DEMAND_INTERVAL);
-    boolean wanted = rooms.left() > 0 && !parts.gate().isPaused();
+    nextDemandReportAt = now.plus(DEMAND_INTERVAL);
+    boolean wanted = laneRooms.remainingCapacity() > 0 && !parts.gate().isPaused();
     Set<Integer> starvedLanes = Set.of();
     if (wanted) {
       starvedLanes =
-          parts.gate().isBroken() ? Set.copyOf(held.lanes()) : runnable.starved(held.all(), now);
+          parts.gate().isCircuitOpen()
+              ? Set.copyOf(heldMessages.laneNumbers())
+              : runnableMessages.findStarvedLanes(heldMessages.allLanes(), now);
     }
     ahead.reportDemand(
-        wanted && LaneMessages.running(held.all()) < settings.concurrency(), starvedLanes);
+        wanted && LaneMessages.runningCount(heldMessages.allLanes()) < settings.concurrency(),
+        starvedLanes);
   }
 
   Departure departure() {
@@ -220,7 +231,7 @@ final class PollLoop {
   }
 
   /** How many messages this subscription has acknowledged. */
-  long settled() {
-    return settlement.settled();
+  long settledCount() {
+    return settlement.settledCount();
   }
 }

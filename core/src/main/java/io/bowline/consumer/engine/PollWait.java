@@ -11,36 +11,36 @@ final class PollWait {
   /**
    * The wait of a poll while no message is in memory. It is also how late a closing may be noticed.
    */
-  static final Duration IDLE = Duration.ofMillis(250);
+  static final Duration IDLE_WAIT = Duration.ofMillis(250);
 
   /** The wait of a poll while handlers run. */
-  static final Duration BUSY = Duration.ofMillis(10);
+  static final Duration BUSY_WAIT = Duration.ofMillis(10);
 
   /**
    * The wait of a poll while handlers run, if the broker delivers nothing more before the running
    * messages are acknowledged.
    */
-  static final Duration EAGER = Duration.ofMillis(1);
+  static final Duration EAGER_WAIT = Duration.ofMillis(1);
 
   /** This many polls after a delivery are eager: quick handlers have finished by then. */
   static final int EAGER_POLLS = 20;
 
   /** The longest wait for quick handlers of a paused lane, during which no other lane is polled. */
-  static final Duration CATCH_UP = Duration.ofMillis(5);
+  static final Duration CATCH_UP_WAIT = Duration.ofMillis(5);
 
   /** The longest wait for handlers while all lanes are paused; a poll keeps the membership. */
-  static final Duration FULL = Duration.ofMillis(100);
+  static final Duration ALL_PAUSED_WAIT = Duration.ofMillis(100);
 
-  private final boolean handsOutAfterSettling;
-  private int eager;
+  private final boolean deliversAfterSettling;
+  private int eagerPollsLeft;
 
-  PollWait(boolean handsOutAfterSettling) {
-    this.handsOutAfterSettling = handsOutAfterSettling;
+  PollWait(boolean deliversAfterSettling) {
+    this.deliversAfterSettling = deliversAfterSettling;
   }
 
   /** The last poll returned deliveries. */
-  void delivered() {
-    eager = handsOutAfterSettling ? EAGER_POLLS : 0;
+  void onDeliveries() {
+    eagerPollsLeft = deliversAfterSettling ? EAGER_POLLS : 0;
   }
 
   /**
@@ -48,14 +48,14 @@ final class PollWait {
    *
    * @param held how many messages are in memory
    */
-  Duration next(int held) {
+  Duration nextWait(int held) {
     if (held == 0) {
-      return IDLE;
+      return IDLE_WAIT;
     }
-    if (eager > 0) {
-      eager--;
-      return EAGER;
+    if (eagerPollsLeft > 0) {
+      eagerPollsLeft--;
+      return EAGER_WAIT;
     }
-    return BUSY;
+    return BUSY_WAIT;
   }
 }

@@ -11,16 +11,16 @@ import io.bowline.transport.TagFilter;
  */
 final class PossibleTags {
   /** The property in which a transport lists the earlier tags of a message, one on each line. */
-  private static final String EARLIER = "earlier-tags";
+  private static final String EARLIER_TAGS_PROPERTY = "earlier-tags";
 
-  private static final String UNKNOWN = "#";
+  private static final String UNKNOWN_TAG = "#";
 
   private PossibleTags() {}
 
   /**
    * Whether the message may pass the filter. Returns false only if its tag is known and unwanted.
    */
-  static boolean pass(TagFilter filter, Received message) {
+  static boolean anyPasses(TagFilter filter, Received message) {
     if (filter.passes(message.tag().orElse(null))) {
       return true;
     }
@@ -30,8 +30,8 @@ final class PossibleTags {
         && !message.stampMismatched()) {
       return true;
     }
-    String earlier = message.raw().properties().get(EARLIER);
+    String earlier = message.raw().properties().get(EARLIER_TAGS_PROPERTY);
     return earlier != null
-        && earlier.lines().anyMatch(tag -> tag.equals(UNKNOWN) || filter.passes(tag));
+        && earlier.lines().anyMatch(tag -> tag.equals(UNKNOWN_TAG) || filter.passes(tag));
   }
 }

@@ -43,25 +43,25 @@ import org.slf4j.event.Level;
  */
 public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, FilteringConsumer {
   private static final Logger log = LoggerFactory.getLogger(ReceiveEngine.class);
-  private static final Retry REJOIN =
+  private static final Retry REJOIN_BACKOFF =
       Retry.forever().backoff(Duration.ofMillis(500), Duration.ofSeconds(30));
 
   /** How often a consumer that stays out of its group looks whether it may join. */
-  private static final Duration STAND_BY = Duration.ofMillis(100);
+  private static final Duration STANDBY_CHECK_INTERVAL = Duration.ofMillis(100);
 
   private final Transport transport;
   private final Membership membership;
   private final ConsumerSettings settings;
   private final ConsumerParts parts;
-  private final List<DeadLetterSender> copies;
-  private final EarlyMessages early;
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private final CompletableFuture<Void> started = new CompletableFuture<>();
-  private final CompletableFuture<DrainReport> ended = new CompletableFuture<>();
-  private volatile Duration drainWithin = DEFAULT_DRAIN;
-  private final AtomicLong settledEarlier = new AtomicLong();
+  private final List<DeadLetterSender> copySenders;
+  private final EarlyMessages earlyMessages;
+  private final CountDownLatch closeRequested = new CountDownLatch(1);
+  private final CompletableFuture<Void> startResult = new CompletableFuture<>();
+  private final CompletableFuture<DrainReport> drainResult = new CompletableFuture<>();
+  private volatile Duration drainTimeout = DEFAULT_DRAIN;
+  private final AtomicLong settledByEarlierSubscriptions = new AtomicLong();
   private final ConsumerGaps gaps;
-  private final @Nullable LongRetries retries;
+  private final @Nullable LongRetries longRetries;
 
   /** Whether the consumer has ever joined its group. Confined to the polling thread. */
   private boolean hasJoined;
@@ -70,20 +70,23 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       Transport transport,
       ConsumerSettings settings,
       ConsumerParts parts,
-      @Nullable LongRetries retries,
+      @Nullable LongRetries longRetries,
       Membership membership,
-      List<DeadLetterSender> copies,
-      EarlyMessages early) {
+      List<DeadLetterSender> copySenders,
+      EarlyMessages earlyMessages) {
     this.membership = membership;
-    this.copies = copies;
-    this.early = early;
+    this.copySenders = copySenders;
+    this.earlyMessages = earlyMessages;
     this.transport = transport;
     this.settings = settings;
     this.parts = parts;
-    this.retries = retries;
+    this.longRetries = longRetries;
     this.gaps =
         new ConsumerGaps(
-            settings.gaps(), parts.machine().clock(), parts.threads(), parts.meters().gaps());
+            settings.gapSettings(),
+            parts.machine().clock(),
+            parts.threads(),
+            parts.meters().gapMeters());
   }
 
   /**
@@ -93,9 +96,9 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
    * @throws TransportException if it cannot be joined
    */
   public void start(Runnable atEnd) {
-    parts.machine().start(() -> run(atEnd), "bowline-poll-" + settings.group());
+    parts.machine().start(() -> pollUntilClosed(atEnd), "bowline-poll-" + settings.group());
     try {
-      parts.machine().join(started);
+      parts.machine().join(startResult);
     } catch (CompletionException failure) {
       if (failure.getCause() instanceof RuntimeException cause) {
         throw cause;
@@ -104,59 +107,61 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     }
   }
 
-  private void run(Runnable atEnd) {
+  private void pollUntilClosed(Runnable atEnd) {
     PollLoop loop = null;
     try {
-      loop = first();
-      if (loop == null && !started.isCompletedExceptionally()) {
-        loop = rejoined();
+      loop = startFirstPollLoop();
+      if (loop == null && !startResult.isCompletedExceptionally()) {
+        loop = rejoinWithBackoff();
       }
       while (loop != null && !awaitClosing(Duration.ZERO)) {
         loop = pollOnce(loop);
       }
     } catch (Throwable failure) { // nothing else would log this failure
-      parts.monitor().died(failure);
+      parts.healthMonitor().onPollingThreadDied(failure);
       log.error("Consumer {} of {} stopped", settings.group(), settings.topic(), failure);
     } finally {
-      end(loop, atEnd);
+      drainAndClose(loop, atEnd);
     }
   }
 
-  private @Nullable PollLoop first() {
+  private @Nullable PollLoop startFirstPollLoop() {
     try {
-      PollLoop loop = membership.mustStayOutAtStart() ? null : join();
+      PollLoop loop = membership.mustStayOutAtStart() ? null : joinGroup();
       if (loop == null) {
         suspendRetries(true);
       }
-      parts.threads().every(parts.monitor().period(), this::check);
-      if (parts.backlog().isWanted() || parts.meters().on()) {
-        parts.backlog().begin(closing);
+      parts
+          .threads()
+          .runPeriodically(parts.healthMonitor().checkInterval(), this::checkStoresAndHealth);
+      if (parts.backlogMonitor().isNeededFromStart() || parts.meters().isEnabled()) {
+        parts.backlogMonitor().startChecks(closeRequested);
       }
-      if (retries != null) {
-        retries.start();
+      if (longRetries != null) {
+        longRetries.start();
       }
-      started.complete(null);
+      startResult.complete(null);
       return loop;
     } catch (RuntimeException | Error failure) {
-      started.completeExceptionally(failure);
+      startResult.completeExceptionally(failure);
       return null;
     }
   }
 
-  private void check() {
-    parts.stores().probe();
-    parts.monitor().check();
+  private void checkStoresAndHealth() {
+    parts.storeWatch().startDueProbes();
+    parts.healthMonitor().checkAndLogHealth();
   }
 
-  private PollLoop join() {
+  private PollLoop joinGroup() {
     if (!hasJoined) {
-      copies.forEach(this::requireTopic);
-      GroupStart start = settings.start();
+      copySenders.forEach(this::requireTopic);
+      GroupStart start = settings.groupStart();
       if (start != null) {
-        start.apply(
+        start.storeInitialPositions(
             transport,
             settings.subscription(),
-            settings.gaps().store(),
+            settings.gapSettings().store(),
             parts.machine().clock().instant());
       }
     }
@@ -169,11 +174,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
    * Waits while a store is cut off or the topic is on another broker; false if the consumer is
    * closed meanwhile.
    */
-  private boolean awaitRelease() {
+  private boolean awaitPermissionToJoin() {
     while (membership.mustStayOut()) {
       suspendRetries(true);
-      parts.monitor().standsBy();
-      if (awaitClosing(STAND_BY)) {
+      parts.healthMonitor().onStandby();
+      if (awaitClosing(STANDBY_CHECK_INTERVAL)) {
         return false;
       }
     }
@@ -185,9 +190,9 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
    * Suspends or resumes the retries of stored messages. They must wait while the consumer stays out
    * of its group, since their dead letters could go to the wrong broker.
    */
-  private void suspendRetries(boolean now) {
-    if (retries != null) {
-      retries.suspend(now);
+  private void suspendRetries(boolean suspended) {
+    if (longRetries != null) {
+      longRetries.setSuspended(suspended);
     }
   }
 
@@ -205,7 +210,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
               + " of "
               + settings.topic()
               + ": its "
-              + copies.kind()
+              + copies.topicPurpose()
               + " topic "
               + copies.topic()
               + " cannot be used: "
@@ -219,15 +224,16 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     try {
       Optional<NeededStore> lost = loop.pollOnce();
       if (lost.isPresent()) {
-        loop.departure().leaveWithout(lost.get());
-        settledEarlier.addAndGet(loop.settled());
-        return rejoined();
+        loop.departure().leaveForLostStore(lost.get());
+        settledByEarlierSubscriptions.addAndGet(loop.settledCount());
+        return rejoinWithBackoff();
       }
-      if (!membership.mustLeave(parts.monitor().heldMessages() == 0)) {
+      if (!membership.mustLeave(parts.healthMonitor().heldMessages() == 0)) {
         return loop;
       }
-      settledEarlier.addAndGet(loop.departure().drain(settings.leaveWithin(), 0).settled());
-      return rejoined();
+      settledByEarlierSubscriptions.addAndGet(
+          loop.departure().drain(settings.leaveWithin(), 0).settled());
+      return rejoinWithBackoff();
     } catch (RuntimeException | Error broken) {
       log.atLevel(broken instanceof Error ? Level.ERROR : Level.WARN)
           .setCause(broken)
@@ -236,25 +242,25 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
                   + " the group is joined anew",
               settings.group(),
               settings.topic());
-      loop.departure().abandon(broken, () -> !awaitClosing(REJOIN.first()));
-      settledEarlier.addAndGet(loop.settled());
-      return rejoined();
+      loop.departure().abandonSubscription(broken, () -> !awaitClosing(REJOIN_BACKOFF.first()));
+      settledByEarlierSubscriptions.addAndGet(loop.settledCount());
+      return rejoinWithBackoff();
     }
   }
 
-  private @Nullable PollLoop rejoined() {
+  private @Nullable PollLoop rejoinWithBackoff() {
     for (int tries = 1;
-        !awaitClosing(REJOIN.delayAfter(tries, parts.machine().random()));
+        !awaitClosing(REJOIN_BACKOFF.delayAfter(tries, parts.machine().random()));
         tries++) {
       try {
-        if (!awaitRelease()) {
+        if (!awaitPermissionToJoin()) {
           return null;
         }
-        PollLoop loop = join();
+        PollLoop loop = joinGroup();
         log.info("Consumer {} of {} joined anew", settings.group(), settings.topic());
         return loop;
       } catch (RuntimeException | Error failure) {
-        parts.monitor().joinFailed(failure);
+        parts.healthMonitor().onJoinFailed(failure);
         log.warn(
             "Joining group {} of {} failed, attempt {}",
             settings.group(),
@@ -268,34 +274,35 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private boolean awaitClosing(Duration longest) {
     try {
-      return parts.machine().await(closing, longest);
+      return parts.machine().await(closeRequested, longest);
     } catch (InterruptedException interrupted) {
       log.warn(
           "The polling thread of consumer {} of {} was interrupted, which is ignored: it is ended"
               + " by close() alone",
           settings.group(),
           settings.topic());
-      return closing.getCount() == 0;
+      return closeRequested.getCount() == 0;
     }
   }
 
-  private void end(@Nullable PollLoop loop, Runnable atEnd) {
-    DrainReport report = new DrainReport(settledEarlier.get(), 0, 0, Map.of(), List.of());
-    parts.monitor().closing();
+  private void drainAndClose(@Nullable PollLoop loop, Runnable atEnd) {
+    DrainReport report =
+        new DrainReport(settledByEarlierSubscriptions.get(), 0, 0, Map.of(), List.of());
+    parts.healthMonitor().onClosing();
     SteadyClock elapsed = parts.machine().clock();
     long began = elapsed.nanos();
     try {
-      if (retries != null) {
-        retries.stopRunning();
+      if (longRetries != null) {
+        longRetries.stopRunning();
       }
       if (loop != null) {
-        report = loop.departure().drain(drainWithin, settledEarlier.get());
+        report = loop.departure().drain(drainTimeout, settledByEarlierSubscriptions.get());
       }
     } catch (RuntimeException | Error failure) {
       log.warn("Closing consumer {} of {} failed", settings.group(), settings.topic(), failure);
     } finally {
-      if (retries != null) {
-        int running = retries.close(drainWithin.minusNanos(elapsed.nanos() - began));
+      if (longRetries != null) {
+        int running = longRetries.close(drainTimeout.minusNanos(elapsed.nanos() - began));
         report =
             new DrainReport(
                 report.settled(),
@@ -307,10 +314,10 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       gaps.close();
       parts.threads().stop();
       parts.gate().close();
-      copies.forEach(DeadLetterSender::close);
-      early.close();
+      copySenders.forEach(DeadLetterSender::close);
+      earlyMessages.close();
       membership.close();
-      parts.memory().close();
+      parts.memoryShare().close();
       log.info(
           "Consumer {} of {} closed: {} settled, {} returned, {} still running",
           settings.group(),
@@ -318,12 +325,12 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
           report.settled(),
           report.returned(),
           report.stillRunning());
-      parts.monitor().closed();
+      parts.healthMonitor().onClosed();
       parts.meters().close();
       try {
         atEnd.run();
       } finally {
-        ended.complete(report);
+        drainResult.complete(report);
       }
     }
   }
@@ -339,7 +346,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   }
 
   @Override
-  public boolean wants(@Nullable String tag) {
+  public boolean acceptsTag(@Nullable String tag) {
     return settings.subscription().tags().passes(tag);
   }
 
@@ -350,7 +357,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public void pause(String why) {
-    parts.gate().pause(Names.required("reason of a pause", why));
+    parts.gate().pause(Names.requireNonBlank("reason of a pause", why));
     log.info("Consumer {} of {} is paused: {}", settings.group(), settings.topic(), why);
   }
 
@@ -368,13 +375,13 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public Health health() {
-    return parts.monitor().health();
+    return parts.healthMonitor().health();
   }
 
   @Override
   public BacklogView backlog() {
-    parts.backlog().begin(closing);
-    return parts.backlog().view();
+    parts.backlogMonitor().startChecks(closeRequested);
+    return parts.backlogMonitor().latestView();
   }
 
   @Override
@@ -384,49 +391,50 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public CompletableFuture<Dismissal> dismiss(Gap gap, String reason) {
-    Names.required("reason of a dismissal", reason);
+    Names.requireNonBlank("reason of a dismissal", reason);
     if (!gap.topic().equals(topic()) || !gap.group().equals(group())) {
       throw new IllegalArgumentException(
           "This consumer reads %s in group %s, and misses nothing of %s"
               .formatted(topic(), group(), gap));
     }
-    return gaps.view().dismiss(gap, reason);
+    return gaps.view().requestDismissal(gap, reason);
   }
 
   @Override
   public Set<String> parkedKeys() {
     Set<String> keys = new HashSet<>(parkedInMemory());
-    if (retries != null) {
-      keys.addAll(retries.parkedKeys());
+    if (longRetries != null) {
+      keys.addAll(longRetries.parkedKeys());
     }
     return Set.copyOf(keys);
   }
 
   @Override
   public Set<String> parkedInMemory() {
-    ParkedKeys parked = parts.parked();
+    ParkedKeys parked = parts.parkedKeys();
     return parked == null ? Set.of() : parked.keys();
   }
 
   @Override
   public Optional<StoredKeys> storedKeys() {
-    return Optional.ofNullable(retries).map(store -> store.state().keys());
+    return Optional.ofNullable(longRetries).map(store -> store.state().keys());
   }
 
   @Override
-  public Optional<StoredKeys.Summary> lastCount() {
-    return Optional.ofNullable(retries).map(store -> store.state().summary());
+  public Optional<StoredKeys.Summary> lastStoreSummary() {
+    return Optional.ofNullable(longRetries).map(store -> store.state().summary());
   }
 
   @Override
   public boolean unpark(String key) {
-    ParkedKeys parked = parts.parked();
-    return (parked != null && parked.unpark(key)) || (retries != null && retries.unpark(key));
+    ParkedKeys parked = parts.parkedKeys();
+    return (parked != null && parked.unpark(key))
+        || (longRetries != null && longRetries.unpark(key));
   }
 
   /** Starts what {@link #close()} does, without waiting for its end. */
   public void beginClosing() {
-    closing.countDown();
+    closeRequested.countDown();
   }
 
   @Override
@@ -436,12 +444,13 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public DrainReport close(Duration timeout) {
-    if (closing.getCount() > 0) {
-      drainWithin = timeout;
+    if (closeRequested.getCount() > 0) {
+      drainTimeout = timeout;
     }
-    closing.countDown();
-    return parts.threads().isCurrent()
-        ? ended.getNow(new DrainReport(settledEarlier.get(), 0, 1, Map.of(), List.of()))
-        : parts.machine().join(ended);
+    closeRequested.countDown();
+    return parts.threads().ownsCurrentThread()
+        ? drainResult.getNow(
+            new DrainReport(settledByEarlierSubscriptions.get(), 0, 1, Map.of(), List.of()))
+        : parts.machine().join(drainResult);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import static io.bowline.engine.Durations.words;
+import static io.bowline.engine.Durations.format;
 
 import io.bowline.dedupe.Remembers;
 import io.bowline.retry.Retry;
@@ -14,68 +14,75 @@ import java.util.Optional;
  * message of its key that uses up its attempts. If those attempts are unlimited, only one counts:
  * behind a message that never succeeds, nothing was processed that could be delivered again. Pure.
  *
- * @param copies whether there are copies that a replay brings back
+ * @param hasReplayableCopies whether there are copies that a replay brings back
  * @param longestCall how long a call of the handler may last
  */
 record RedeliveryWindowCheck(
-    Retry retry, Duration longestCall, RedeliveryWindow window, boolean copies) {
-  private static final String RETENTION = "the topic's retention, as audited";
+    Retry retry, Duration longestCall, RedeliveryWindow window, boolean hasReplayableCopies) {
+  private static final String AUDITED_RETENTION_TEXT = "the topic's retention, as audited";
 
   /** Longer durations are capped at this one: 10 years. */
-  private static final Duration LONGEST = Duration.ofDays(3_650);
+  private static final Duration MAX_DURATION = Duration.ofDays(3_650);
 
   RedeliveryWindowCheck {
-    longestCall = bounded(longestCall);
+    longestCall = capDuration(longestCall);
     window =
         new RedeliveryWindow(
-            bounded(window.redelivered()), bounded(window.replayed()), window.audited());
+            capDuration(window.redeliveredFor()),
+            capDuration(window.replayedFor()),
+            window.isFromAudit());
   }
 
-  private static Duration bounded(Duration span) {
-    return span.compareTo(LONGEST) < 0 ? span : LONGEST;
+  private static Duration capDuration(Duration span) {
+    return span.compareTo(MAX_DURATION) < 0 ? span : MAX_DURATION;
   }
 
   /** How long after it was processed a message may reach its handler again. */
-  Duration longest() {
-    Duration waiting = window.redelivered().plus(copies ? window.replayed() : Duration.ZERO);
-    return waiting.plus(calls()).plus(waits());
+  Duration maxRedeliveryDelay() {
+    Duration waiting =
+        window.redeliveredFor().plus(hasReplayableCopies ? window.replayedFor() : Duration.ZERO);
+    return waiting.plus(totalCallTime()).plus(totalBackoffTime());
   }
 
-  private boolean ends() {
+  private boolean hasAttemptLimit() {
     return retry.limit() < Integer.MAX_VALUE;
   }
 
-  private Duration calls() {
-    return longestCall.multipliedBy(ends() ? retry.limit() : 1);
+  private Duration totalCallTime() {
+    return longestCall.multipliedBy(hasAttemptLimit() ? retry.limit() : 1);
   }
 
-  private Duration waits() {
-    return retry.longestWait(ends() ? retry.limit() : 1);
+  private Duration totalBackoffTime() {
+    return retry.longestWait(hasAttemptLimit() ? retry.limit() : 1);
   }
 
   /** Why a consumer must not start with this handler or store; empty if it may. */
-  Optional<String> refusal(Remembers memory) {
-    if (memory.remembers().compareTo(longest()) >= 0) {
+  Optional<String> findRefusalReason(Remembers memory) {
+    if (memory.remembers().compareTo(maxRedeliveryDelay()) >= 0) {
       return Optional.empty();
     }
     return Optional.of(
         "%s remembers processed messages for %s, but they may be delivered again up to %s later, and would"
-                .formatted(memory.memory(), words(memory.remembers()), words(longest()))
+                .formatted(
+                    memory.memory(), format(memory.remembers()), format(maxRedeliveryDelay()))
             + " then be processed twice: "
-            + sum()
+            + describeDelayParts()
             + ". Increase the time that it remembers, or set redeliveredFor and replayedFor to your"
             + " values");
   }
 
-  private String sum() {
-    return words(window.redelivered())
-        + " from the broker (%s) + ".formatted(window.audited() ? RETENTION : "redeliveredFor")
-        + (copies ? words(window.replayed()) + " among dead letters (replayedFor) + " : "")
+  private String describeDelayParts() {
+    return format(window.redeliveredFor())
+        + " from the broker (%s) + "
+            .formatted(window.isFromAudit() ? AUDITED_RETENTION_TEXT : "redeliveredFor")
+        + (hasReplayableCopies
+            ? format(window.replayedFor()) + " among dead letters (replayedFor) + "
+            : "")
         + "%s behind an earlier message of the key (%d x %s stuckAfter, and %s of back-offs)"
             .formatted(
-                words(calls().plus(waits())),
-                ends() ? retry.limit() : 1,
-                words(longestCall),
-                words(waits()));
+                format(totalCallTime().plus(totalBackoffTime())),
+                hasAttemptLimit() ? retry.limit() : 1,
+                format(longestCall),
+                format(totalBackoffTime()));
   }
 }

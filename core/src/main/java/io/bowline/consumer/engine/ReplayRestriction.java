@@ -14,7 +14,7 @@ final class ReplayRestriction {
    * copy the header to dead letters and further topics. Such a copy has the run of another replay,
    * another source or a mismatched stamp, and is handled.
    */
-  static boolean excludes(String group, Received message) {
+  static boolean excludesGroup(String group, Received message) {
     String restriction = message.headers().get(DeadLetterHeaders.REPLAY_FOR);
     if (restriction == null) {
       return hasOwnCopy(group, message);

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The last stage of a message: acknowledges it once it is finished. With a gap store, its number is
  * saved first, because a number that is acknowledged but not saved looks like a loss to the lane's
- * next owner. Confined to the polling thread, except {@link #finished}.
+ * next owner. Confined to the polling thread, except {@link #finishedMessages}.
  *
  * <p>To acknowledge means to pass one message to the subscription's {@code accept}. The transport
  * decides when that reaches the broker, and together with which others.
@@ -29,7 +29,7 @@ final class Settlement {
   private static final Logger log = LoggerFactory.getLogger(Settlement.class);
 
   /** With so many messages in memory, polls do not wait for the gap store. */
-  private static final int BACKLOG = 1_000;
+  private static final int BACKGROUND_SAVE_MIN_MESSAGES = 1_000;
 
   private final SubscriptionSpec spec;
   private final Machine machine;
@@ -37,16 +37,16 @@ final class Settlement {
   private final ConsumerMeters meters;
   private final EarlierDeliveries earlier;
   private final Subscribed subscribed;
-  private final HeldMessages held;
+  private final HeldMessages heldMessages;
   private final GapTracker gaps;
-  private final FinishedMessages finished = new FinishedMessages();
+  private final FinishedMessages finishedMessages = new FinishedMessages();
 
-  private long settled;
+  private long settledCount;
 
   /**
    * Whether a message that was not filtered out has been acknowledged since {@link #takeProgress}.
    */
-  private boolean progressed;
+  private boolean hasProgressed;
 
   private boolean abandoned;
 
@@ -73,127 +73,130 @@ final class Settlement {
     this.meters = meters;
     this.earlier = earlier;
     this.subscribed = subscribed;
-    this.held = subscribed.held();
-    this.gaps = subscribed.gaps();
+    this.heldMessages = subscribed.heldMessages();
+    this.gaps = subscribed.gapTracker();
   }
 
   /** Takes a message that has its {@link Ending}, on any thread. */
-  void finished(InFlightMessage message) {
-    finished.add(message);
+  void onMessageFinished(InFlightMessage message) {
+    finishedMessages.add(message);
   }
 
   /** Settles the finished messages, unless they can wait for a common save. */
   void settleBeforePoll() {
-    settle(finished.takeAll(), saving());
+    settleFinishedMessages(finishedMessages.takeAll(), chooseSaveMode());
   }
 
   /** Settles all finished messages. */
   void settleAll() {
-    settle(finished.takeAll(), Saving.NOW);
+    settleFinishedMessages(finishedMessages.takeAll(), Saving.NOW);
   }
 
   /** Waits a moment for so many messages to finish, and settles all that have. */
   void awaitAndSettleAll(int messages) {
-    settle(finished.await(machine, messages, PollWait.BUSY), Saving.NOW);
+    settleFinishedMessages(
+        finishedMessages.awaitAndTakeAll(machine, messages, PollWait.BUSY_WAIT), Saving.NOW);
   }
 
   /** Waits for so many messages to finish, and settles; false if the time ran out before that. */
   boolean awaitRoom(int enough, Duration longest) {
-    int before = held.unfinished();
-    Saving saving = saving();
+    int before = heldMessages.unfinishedCount();
+    Saving saving = chooseSaveMode();
     if (saving == Saving.IN_BACKGROUND && before == 0) {
-      int unsaved = held.messages();
-      settle(null, Saving.NOW); // only a save can make room
-      if (held.messages() < unsaved) {
+      int unsaved = heldMessages.messageCount();
+      settleFinishedMessages(null, Saving.NOW); // only a save can make room
+      if (heldMessages.messageCount() < unsaved) {
         return true;
       }
     }
-    settle(finished.await(machine, enough, longest), saving);
-    return before - held.unfinished() >= enough;
+    settleFinishedMessages(finishedMessages.awaitAndTakeAll(machine, enough, longest), saving);
+    return before - heldMessages.unfinishedCount() >= enough;
   }
 
-  private Saving saving() {
-    if (savesLater()) {
+  private Saving chooseSaveMode() {
+    if (canDelaySave()) {
       return Saving.LATER;
     }
-    return !subscribed.prefetches() && held.messages() >= BACKLOG
+    return !subscribed.isPrefetching()
+            && heldMessages.messageCount() >= BACKGROUND_SAVE_MIN_MESSAGES
         ? Saving.IN_BACKGROUND
         : Saving.NOW;
   }
 
   /** Finished messages wait for a common save only while they keep no other from arriving. */
-  private boolean savesLater() {
-    return gaps.collects()
-        && !subscribed.prefetches()
-        && held.messages() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
-        && held.bytes() < memory.bytes() / 4;
+  private boolean canDelaySave() {
+    return gaps.isCollectingForNextSave()
+        && !subscribed.isPrefetching()
+        && heldMessages.messageCount() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
+        && heldMessages.bytes() < memory.currentLimitBytes() / 4;
   }
 
-  private void settle(@Nullable InFlightMessage first, Saving saving) {
-    gaps.attend();
+  private void settleFinishedMessages(@Nullable InFlightMessage first, Saving saving) {
+    gaps.processDismissals();
     for (InFlightMessage inFlight = first;
         inFlight != null;
         inFlight = inFlight.takeNextFinished()) {
-      if (gaps.saves()) {
-        gaps.completed(inFlight);
-        held.awaitsSave(inFlight);
+      if (gaps.savesProgress()) {
+        gaps.onMessageProcessed(inFlight);
+        heldMessages.markAwaitingSave(inFlight);
       } else {
-        accept(inFlight);
+        acknowledgeAndRelease(inFlight);
       }
     }
-    if (gaps.saves()) {
-      List<InFlightMessage> saved = gaps.savedInBackground(saving == Saving.NOW);
-      saved.forEach(this::accept);
+    if (gaps.savesProgress()) {
+      List<InFlightMessage> saved = gaps.takeSavedInBackground(saving == Saving.NOW);
+      saved.forEach(this::acknowledgeAndRelease);
       if (saving == Saving.NOW
           || (saving == Saving.IN_BACKGROUND && saved.isEmpty() && !gaps.saveInBackground())) {
-        gaps.saved().forEach(this::accept);
+        gaps.saveAndTakeMessages().forEach(this::acknowledgeAndRelease);
       }
     }
   }
 
-  private void accept(InFlightMessage inFlight) {
+  private void acknowledgeAndRelease(InFlightMessage inFlight) {
     if (inFlight.isControlRecord()) {
       // If the lane has moved to another member, that member skips the control record.
-      acknowledge(inFlight);
-    } else if (acknowledge(inFlight)) {
+      tryAcknowledge(inFlight);
+    } else if (tryAcknowledge(inFlight)) {
       inFlight.acknowledged = true;
-      settled++;
-      progressed |= inFlight.ending() != Ending.FILTERED;
-      meters.acknowledged(inFlight);
+      settledCount++;
+      hasProgressed |= inFlight.ending() != Ending.FILTERED;
+      meters.countSettledMessage(inFlight);
     } else {
-      meters.lost();
+      meters.countLostAcknowledgement();
       if (inFlight.ending() == Ending.HANDLED) {
-        earlier.handled(inFlight.delivery);
+        earlier.rememberHandled(inFlight.delivery);
       }
       log.debug(
           "{} was processed, but its lane is no longer ours: it will be redelivered",
           inFlight.message);
     }
-    held.settled(inFlight);
+    heldMessages.removeSettled(inFlight);
   }
 
   /**
    * An abandoned subscription still takes acknowledgements while it closes. But its claims in the
    * gap store are gone by then, and a number that is acknowledged unsaved becomes a false gap.
    */
-  private boolean acknowledge(InFlightMessage inFlight) {
-    return !(abandoned && gaps.saves()) && subscribed.subscription().accept(inFlight.delivery);
+  private boolean tryAcknowledge(InFlightMessage inFlight) {
+    return !(abandoned && gaps.savesProgress())
+        && subscribed.subscription().accept(inFlight.delivery);
   }
 
   /** The subscription is given up, together with its claims in the gap store. */
-  void abandon() {
+  void markAbandoned() {
     abandoned = true;
   }
 
   /** Whether a message that was not filtered out has been acknowledged since the last call. */
   boolean takeProgress() {
-    boolean any = progressed;
-    progressed = false;
+    boolean any = hasProgressed;
+    hasProgressed = false;
     return any;
   }
 
   /** How many messages this subscription has acknowledged. */
-  long settled() {
-    return settled;
+  long settledCount() {
+    return settledCount;
   }
 }

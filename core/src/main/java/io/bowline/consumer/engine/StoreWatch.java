@@ -26,76 +26,78 @@ final class StoreWatch {
   private static final Logger log = LoggerFactory.getLogger(StoreWatch.class);
 
   /** Stores are probed after a standstill of this length, and then at this interval. */
-  private static final long PROBE_AFTER = Duration.ofSeconds(5).toNanos();
+  private static final long PROBE_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** The pause after a probe that has failed, and while the member waits for the store. */
-  private static final long PROBE_AGAIN = Duration.ofMillis(500).toNanos();
+  private static final long PROBE_RETRY_NANOS = Duration.ofMillis(500).toNanos();
 
   /** How long probes go unanswered before the member leaves. Most failovers end sooner. */
-  private static final long PATIENCE = Duration.ofSeconds(20).toNanos();
+  private static final long LOST_AFTER_NANOS = Duration.ofSeconds(20).toNanos();
 
   /**
    * The most time that is added at random before a store counts as lost, so that members do not
    * leave at the same moment.
    */
-  private static final long SPREAD = Duration.ofSeconds(5).toNanos();
+  private static final long MAX_JITTER_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** The most stores that are watched, since a handler might open an inbox for each message. */
-  private static final int MOST_STORES = 8;
+  private static final int MAX_STORES = 8;
 
   private static final long NEVER = Long.MAX_VALUE;
 
-  private final String who;
+  private final String consumerName;
   private final Machine machine;
   private final SteadyClock clock;
-  private final List<Watched> stores = new CopyOnWriteArrayList<>();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final List<Watched> watchedStores = new CopyOnWriteArrayList<>();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * The threads that run the probes. They are never interrupted, because H2 closes its file when a
    * thread that uses it is.
    */
-  private final ThreadPoolExecutor threads;
+  private final ThreadPoolExecutor probeThreads;
 
-  private volatile long movedAt;
-  private volatile @Nullable Watched awaited;
+  private volatile long lastProgressNanos;
+  private volatile @Nullable Watched awaitedStore;
 
   private final class Watched {
     final NeededStore store;
-    volatile long nextProbe;
+    volatile long nextProbeNanos;
 
     /** When the store counts as lost, unless it answers a probe before. */
-    volatile long lostAt = NEVER;
+    volatile long lostAtNanos = NEVER;
 
     Watched(NeededStore store) {
       this.store = store;
     }
 
-    void doubt(long now) {
-      if (lostAt == NEVER) {
-        lostAt = now + PATIENCE + machine.random().nextLong(SPREAD);
+    void startLossCountdown(long now) {
+      if (lostAtNanos == NEVER) {
+        lostAtNanos = now + LOST_AFTER_NANOS + machine.random().nextLong(MAX_JITTER_NANOS);
       }
     }
 
     void probeIfDue(long now) {
-      if (now >= nextProbe && (lostAt != NEVER || now - movedAt >= PROBE_AFTER)) {
-        doubt(now);
-        nextProbe = NEVER;
-        threads.execute(this::probe);
+      if (now >= nextProbeNanos
+          && (lostAtNanos != NEVER || now - lastProgressNanos >= PROBE_INTERVAL_NANOS)) {
+        startLossCountdown(now);
+        nextProbeNanos = NEVER;
+        probeThreads.execute(this::probeStore);
       }
     }
 
-    private void probe() {
+    private void probeStore() {
       try {
         store.probe();
-        lostAt = NEVER;
-        nextProbe = clock.nanos() + (awaited == this ? PROBE_AGAIN : PROBE_AFTER);
+        lostAtNanos = NEVER;
+        nextProbeNanos =
+            clock.nanos() + (awaitedStore == this ? PROBE_RETRY_NANOS : PROBE_INTERVAL_NANOS);
       } catch (RuntimeException | Error failure) { // the store may be user code
-        nextProbe = clock.nanos() + PROBE_AGAIN;
-        if (awaited == this && warnings.allows("probe")) {
+        nextProbeNanos = clock.nanos() + PROBE_RETRY_NANOS;
+        if (awaitedStore == this && warningThrottle.allows("probe")) {
           log.warn(
               "{} still cannot reach its {}. Logged at most once a minute",
-              who,
+              consumerName,
               store.name(),
               failure);
         }
@@ -103,87 +105,90 @@ final class StoreWatch {
     }
   }
 
-  StoreWatch(String who, String group, Machine machine) {
-    this.who = who;
+  StoreWatch(String consumerName, String group, Machine machine) {
+    this.consumerName = consumerName;
     this.machine = machine;
     this.clock = machine.clock();
-    this.movedAt = clock.nanos();
-    this.threads =
+    this.lastProgressNanos = clock.nanos();
+    this.probeThreads =
         machine.pool(
-            MOST_STORES,
-            Threads.daemons("bowline-probe-" + group),
+            MAX_STORES,
+            Threads.daemonFactory("bowline-probe-" + group),
             new ThreadPoolExecutor.DiscardPolicy());
   }
 
   /** Watches one more store; for any thread. */
   void add(NeededStore store) {
-    if (stores.size() < MOST_STORES) {
-      stores.add(new Watched(store));
+    if (watchedStores.size() < MAX_STORES) {
+      watchedStores.add(new Watched(store));
     }
   }
 
   /**
    * Starts the probes that are due. A timer calls it, since a store may block the polling thread.
    */
-  void probe() {
+  void startDueProbes() {
     long now = clock.nanos();
-    stores.forEach(store -> store.probeIfDue(now));
+    watchedStores.forEach(store -> store.probeIfDue(now));
   }
 
   /** The member has finished a message, or has none to finish. */
-  void moved() {
-    movedAt = clock.nanos();
+  void recordProgress() {
+    lastProgressNanos = clock.nanos();
   }
 
   /** The store whose outage has kept the member from finishing anything for too long, if any. */
-  Optional<NeededStore> lost(Supplier<NeededStore.Standstill> standstill) {
+  Optional<NeededStore> findLostStore(Supplier<NeededStore.Standstill> standstill) {
     long now = clock.nanos();
-    return now - movedAt < PROBE_AFTER + PATIENCE
+    return now - lastProgressNanos < PROBE_INTERVAL_NANOS + LOST_AFTER_NANOS
         ? Optional.empty()
-        : stores.stream()
-            .filter(one -> now >= one.lostAt && one.store.explains(standstill.get()))
+        : watchedStores.stream()
+            .filter(one -> now >= one.lostAtNanos && one.store.canExplain(standstill.get()))
             .map(one -> one.store)
             .findFirst();
   }
 
-  /** Makes {@link #waits} return true until this store answers. */
-  void await(NeededStore store) {
-    Watched needed = watched(store);
-    needed.doubt(clock.nanos());
-    if (awaited == null) {
-      log.warn("{} cannot use its {}, and takes no messages until that works", who, store.name());
+  /** Makes {@link #checkStillWaiting} return true until this store answers. */
+  void startWaitingFor(NeededStore store) {
+    Watched needed = watchedEntryOf(store);
+    needed.startLossCountdown(clock.nanos());
+    if (awaitedStore == null) {
+      log.warn(
+          "{} cannot use its {}, and takes no messages until that works",
+          consumerName,
+          store.name());
     }
-    awaited = needed;
+    awaitedStore = needed;
   }
 
   /** Whether a probe of this store has yet to be answered. */
-  boolean isSilent(NeededStore store) {
-    return watched(store).lostAt != NEVER;
+  boolean hasUnansweredProbe(NeededStore store) {
+    return watchedEntryOf(store).lostAtNanos != NEVER;
   }
 
   /** Whether the store has not answered its probes for too long. */
   boolean isLost(NeededStore store) {
-    return clock.nanos() >= watched(store).lostAt;
+    return clock.nanos() >= watchedEntryOf(store).lostAtNanos;
   }
 
-  private Watched watched(NeededStore store) {
-    return stores.stream().filter(one -> one.store.equals(store)).findAny().orElseThrow();
+  private Watched watchedEntryOf(NeededStore store) {
+    return watchedStores.stream().filter(one -> one.store.equals(store)).findAny().orElseThrow();
   }
 
   /** Whether the member must not take messages yet. */
-  boolean waits() {
-    moved();
-    Watched lost = awaited;
-    if (lost != null && lost.lostAt == NEVER) {
-      awaited = null;
-      log.info("{} reaches its {} again", who, lost.store.name());
+  boolean checkStillWaiting() {
+    recordProgress();
+    Watched lost = awaitedStore;
+    if (lost != null && lost.lostAtNanos == NEVER) {
+      awaitedStore = null;
+      log.info("{} reaches its {} again", consumerName, lost.store.name());
     }
-    return awaited != null;
+    return awaitedStore != null;
   }
 
   /** Why the member takes no messages, for its health; for any thread. */
-  Optional<String> reason() {
-    return Optional.ofNullable(awaited)
+  Optional<String> healthReason() {
+    return Optional.ofNullable(awaitedStore)
         .map(
             lost ->
                 "it cannot use its "
@@ -192,6 +197,6 @@ final class StoreWatch {
   }
 
   void close() {
-    threads.shutdown();
+    probeThreads.shutdown();
   }
 }

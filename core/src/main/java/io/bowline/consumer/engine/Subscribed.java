@@ -18,31 +18,31 @@ import java.util.Optional;
  */
 record Subscribed(
     Subscription subscription,
-    LanePausing pausing,
+    LanePausing lanePausing,
     Optional<Prefetching> prefetching,
     boolean holdsLanesAlone,
-    LaneAssignments lanes,
-    HeldMessages held,
-    LaneRooms rooms,
-    GapTracker gaps) {
+    LaneAssignments assignments,
+    HeldMessages heldMessages,
+    LaneRooms laneRooms,
+    GapTracker gapTracker) {
   Subscribed(
       Subscription subscription,
-      LaneAssignments lanes,
-      HeldMessages held,
-      LaneRooms rooms,
-      GapTracker gaps) {
+      LaneAssignments assignments,
+      HeldMessages heldMessages,
+      LaneRooms laneRooms,
+      GapTracker gapTracker) {
     this(
         subscription,
         Capabilities.lanePausing(subscription),
         subscription.capability(Prefetching.class),
         subscription.holdsLanesAlone(),
-        lanes,
-        held,
-        rooms,
-        gaps);
+        assignments,
+        heldMessages,
+        laneRooms,
+        gapTracker);
   }
 
-  boolean prefetches() {
+  boolean isPrefetching() {
     return prefetching.isPresent();
   }
 }

@@ -11,64 +11,64 @@ import java.util.List;
 public final class ByteReader {
   private final byte[] bytes;
   private final int end;
-  private int at;
+  private int position;
 
   public ByteReader(byte[] bytes) {
     this(bytes, 0, bytes.length);
   }
 
-  private ByteReader(byte[] bytes, int at, int end) {
+  private ByteReader(byte[] bytes, int position, int end) {
     this.bytes = bytes;
-    this.at = at;
+    this.position = position;
     this.end = end;
   }
 
   public boolean atEnd() {
-    return at == end;
+    return position == end;
   }
 
-  public int raw() {
-    if (at == end) {
+  public int readByte() {
+    if (position == end) {
       throw new IllegalArgumentException("it ends at byte " + end + ", within a value");
     }
-    return bytes[at++];
+    return bytes[position++];
   }
 
-  public long number() {
+  public long readVarLong() {
     long number = 0;
     for (int shift = 0; shift < Long.SIZE; shift += 7) {
-      int one = raw();
+      int one = readByte();
       number |= (one & 0x7FL) << shift;
       if (one >= 0) {
         return number;
       }
     }
-    throw new IllegalArgumentException("a number at byte " + at + " is too long");
+    throw new IllegalArgumentException("a number at byte " + position + " is too long");
   }
 
   /** Reads the next bytes, whose number precedes them. */
-  public ByteReader part() {
-    long length = number();
-    if (length < 0 || length > end - at) {
+  public ByteReader readPart() {
+    long length = readVarLong();
+    if (length < 0 || length > end - position) {
       throw new IllegalArgumentException(
-          "a part of " + length + " bytes begins at byte " + at + " of " + end);
+          "a part of " + length + " bytes begins at byte " + position + " of " + end);
     }
-    ByteReader part = new ByteReader(bytes, at, at + (int) length);
-    at = part.end;
+    ByteReader part = new ByteReader(bytes, position, position + (int) length);
+    position = part.end;
     return part;
   }
 
-  public String text() {
-    ByteReader text = part();
-    return new String(bytes, text.at, text.end - text.at, UTF_8);
+  public String readText() {
+    ByteReader text = readPart();
+    return new String(bytes, text.position, text.end - text.position, UTF_8);
   }
 
-  public List<Range> ranges() {
+  public List<Range> readRanges() {
     List<Range> ranges = new ArrayList<>();
     long last = 0;
     while (!atEnd()) {
-      long from = last + number();
-      last = from + number();
+      long from = last + readVarLong();
+      last = from + readVarLong();
       ranges.add(new Range(from, last));
     }
     return ranges;

@@ -13,7 +13,7 @@ public final class ByteWriter {
   private byte[] bytes = new byte[64];
   private int size;
 
-  public void raw(int one) {
+  public void writeByte(int one) {
     if (size == bytes.length) {
       bytes = Arrays.copyOf(bytes, 2 * size);
     }
@@ -23,49 +23,49 @@ public final class ByteWriter {
   /**
    * Writes seven bits per byte, the lowest first; all bytes but the last have the highest bit set.
    */
-  public void number(long number) {
+  public void writeVarLong(long number) {
     long rest = number;
     while ((rest & ~0x7FL) != 0) {
-      raw((int) rest | 0x80);
+      writeByte((int) rest | 0x80);
       rest >>>= 7;
     }
-    raw((int) rest);
+    writeByte((int) rest);
   }
 
-  public void text(String text) {
+  public void writeText(String text) {
     byte[] utf8 = text.getBytes(UTF_8);
-    number(utf8.length);
-    all(utf8);
+    writeVarLong(utf8.length);
+    writeBytes(utf8);
   }
 
-  private void all(byte[] more) {
+  private void writeBytes(byte[] more) {
     for (byte one : more) {
-      raw(one);
+      writeByte(one);
     }
   }
 
   /** Writes each range as its distance from the end of the previous one, and its length. */
-  public void ranges(List<Range> ranges) {
+  public void writeRanges(List<Range> ranges) {
     long last = 0;
     for (Range range : ranges) {
-      number(range.from() - last);
-      number(range.to() - range.from());
+      writeVarLong(range.from() - last);
+      writeVarLong(range.to() - range.from());
       last = range.to();
     }
   }
 
   /** Writes a part that readers can skip if they do not know it; empty parts are omitted. */
-  public void part(int name, Consumer<ByteWriter> content) {
+  public void writePart(int name, Consumer<ByteWriter> content) {
     ByteWriter part = new ByteWriter();
     content.accept(part);
     if (part.size > 0) {
-      number(name);
-      number(part.size);
-      all(part.bytes());
+      writeVarLong(name);
+      writeVarLong(part.size);
+      writeBytes(part.toByteArray());
     }
   }
 
-  public byte[] bytes() {
+  public byte[] toByteArray() {
     return Arrays.copyOf(bytes, size);
   }
 }

@@ -18,32 +18,32 @@ import java.util.stream.Collectors;
  */
 public final class ChainRetention {
   /** How many chains without missing numbers are kept. */
-  public static final int MAX_CLOSED = 1_000;
+  public static final int MAX_CHAINS_WITHOUT_GAPS = 1_000;
 
   /** How many of the kept chains are chosen by their source instead of their age. */
-  private static final int BY_SOURCE = 100;
+  private static final int CHAINS_KEPT_BY_SOURCE = 100;
 
   private ChainRetention() {}
 
   /** Whether a chain has missing numbers, reported or suspected. */
-  public static boolean isOpen(ChainState chain) {
+  public static boolean hasMissingNumbers(ChainState chain) {
     return !chain.missing().isEmpty();
   }
 
   /** The chains to remove, given all chains of a lane, of which the first was saved last. */
-  public static Set<ChainState> surplus(List<ChainState> newestFirst) {
-    record Ranked(ChainState chain, int inSource) {}
+  public static Set<ChainState> chainsToRemove(List<ChainState> newestFirst) {
+    record Ranked(ChainState chain, int rankInSource) {}
     Map<String, Integer> runs = new HashMap<>();
     List<Ranked> closed = new ArrayList<>();
     for (ChainState chain : newestFirst) {
-      if (!isOpen(chain)) {
+      if (!hasMissingNumbers(chain)) {
         closed.add(new Ranked(chain, runs.merge(chain.source(), 1, Integer::sum)));
       }
     }
     return closed.stream()
-        .skip(MAX_CLOSED - BY_SOURCE)
-        .sorted(Comparator.comparingInt(Ranked::inSource))
-        .skip(BY_SOURCE)
+        .skip(MAX_CHAINS_WITHOUT_GAPS - CHAINS_KEPT_BY_SOURCE)
+        .sorted(Comparator.comparingInt(Ranked::rankInSource))
+        .skip(CHAINS_KEPT_BY_SOURCE)
         .map(Ranked::chain)
         .collect(Collectors.toSet());
   }

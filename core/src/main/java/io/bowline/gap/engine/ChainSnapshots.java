@@ -12,44 +12,49 @@ import java.util.List;
 
 /** Converts the state of a chain to its saved form and back. Pure. */
 final class ChainSnapshots {
-  private final ChainState saved;
-  private final Completed completed;
+  private final ChainState savedState;
+  private final Completed completedNumbers;
 
-  ChainSnapshots(ChainState saved, Completed completed) {
-    this.saved = saved;
-    this.completed = completed;
+  ChainSnapshots(ChainState savedState, Completed completedNumbers) {
+    this.savedState = savedState;
+    this.completedNumbers = completedNumbers;
   }
 
-  static ChainState state(LaneTrack chain, Completed completed) {
+  static ChainState toChainState(LaneTrack chain, Completed completed) {
     List<Long> window = new ArrayList<>();
-    for (long word : completed.window()) {
+    for (long word : completed.windowWords()) {
       window.add(word);
     }
     List<Absent> missing = new ArrayList<>();
-    for (Missing range : chain.missing()) {
-      boolean promised = range.promised();
+    for (Missing range : chain.missingRanges()) {
+      boolean promised = range.isConfirmed();
       missing.add(
           new Absent(
-              range.from(), range.to(), range.since(), promised, range.reported(), range.keys()));
+              range.from(),
+              range.to(),
+              range.sinceMillis(),
+              promised,
+              range.reported(),
+              range.keys()));
     }
     return new ChainState(
         chain.source,
         chain.epoch,
-        chain.extent(completed.watermark()),
+        chain.toExtent(completed.watermark()),
         window,
         completed.holes().ranges(),
-        chain.explained(),
+        chain.explainedRanges(),
         missing,
-        new Counts(completed.setAside().ranges(), chain.duplicates()));
+        new Counts(completed.setAsideNumbers().ranges(), chain.duplicateCount()));
   }
 
   /** The highest known number. */
-  long highest() {
-    long highest = completed.highest();
-    for (Absent range : saved.missing()) {
+  long highestKnownNumber() {
+    long highest = completedNumbers.highestCompleted();
+    for (Absent range : savedState.missing()) {
       highest = Math.max(highest, range.to());
     }
-    for (Range range : saved.explained()) {
+    for (Range range : savedState.explained()) {
       highest = Math.max(highest, range.to());
     }
     return highest;
@@ -58,19 +63,19 @@ final class ChainSnapshots {
   /**
    * The missing numbers, and those that had arrived but were not finished, which may arrive again.
    */
-  MissingRanges missing(long now, boolean inTurn) {
+  MissingRanges restoreMissingRanges(long now, boolean inTurn) {
     List<Missing> all = new ArrayList<>();
-    NumberSet lacking = lacking();
-    for (Absent range : saved.missing()) {
+    NumberSet lacking = missingNumbers();
+    for (Absent range : savedState.missing()) {
       lacking.remove(range.from(), range.to());
       long promised = inTurn ? range.since() : now;
-      long promisedAt = range.promised() ? promised : Missing.NOT_PROMISED;
+      long promisedAt = range.promised() ? promised : Missing.NOT_CONFIRMED;
       all.add(
           new Missing(
               range.from(), range.to(), range.since(), promisedAt, range.told(), range.keys()));
     }
     for (Range range : lacking.ranges()) {
-      all.add(Missing.suspect(range.from(), range.to(), now));
+      all.add(Missing.suspectedRange(range.from(), range.to(), now));
     }
     all.sort(Comparator.comparingLong(Missing::from));
     MissingRanges ranges = new MissingRanges();
@@ -78,22 +83,22 @@ final class ChainSnapshots {
     return ranges;
   }
 
-  private NumberSet lacking() {
+  private NumberSet missingNumbers() {
     NumberSet lacking = new NumberSet();
-    saved.holes().forEach(hole -> lacking.add(hole.from(), hole.to()));
-    long watermark = saved.extent().watermark();
-    long highest = highest();
+    savedState.holes().forEach(hole -> lacking.add(hole.from(), hole.to()));
+    long watermark = savedState.extent().watermark();
+    long highest = highestKnownNumber();
     // Counted from the watermark: a state that 1.0.0 saved can reach the largest long.
     long above = highest - watermark;
-    for (int i = 1; i <= Math.min(Completed.WINDOW, above); i++) {
-      if (!completed.isSet(watermark + i)) {
+    for (int i = 1; i <= Math.min(Completed.WINDOW_BITS, above); i++) {
+      if (!completedNumbers.isBitSet(watermark + i)) {
         lacking.add(watermark + i, watermark + i);
       }
     }
-    if (above > Completed.WINDOW) {
-      lacking.add(watermark + Completed.WINDOW + 1, highest);
+    if (above > Completed.WINDOW_BITS) {
+      lacking.add(watermark + Completed.WINDOW_BITS + 1, highest);
     }
-    saved.explained().forEach(range -> lacking.remove(range.from(), range.to()));
+    savedState.explained().forEach(range -> lacking.remove(range.from(), range.to()));
     return lacking;
   }
 }

@@ -9,51 +9,53 @@ import io.bowline.message.LaneNumber;
  * behind one of those two, unless it stored both late, after their outcomes. Pure.
  */
 final class ChainStart {
-  private long first;
-  private long second;
+  private long firstNumber;
+  private long secondNumber;
 
   /** Arrivals from the first one on; a duplicate among them hides an absent number. */
   private long arrivals;
 
   private boolean anyRedelivered;
 
-  long first() {
-    return first;
+  long firstNumber() {
+    return firstNumber;
   }
 
   /**
    * How many numbers from the first arrival up to this one, exclusive, have not arrived. None if
    * there were redeliveries, between which acknowledged messages are absent as a matter of course.
    */
-  long absentBelow(long end) {
-    return anyRedelivered ? 0 : end - first - arrivals;
+  long countAbsentBelow(long end) {
+    return anyRedelivered ? 0 : end - firstNumber - arrivals;
   }
 
   /** Whether this message was sent after the outcomes of two received messages were known. */
-  boolean isSure(LaneNumber number, boolean again) {
-    return !again && second > 0 && number.promised() >= Math.max(first, second);
+  boolean isReliableBaseline(LaneNumber number, boolean redelivered) {
+    return !redelivered
+        && secondNumber > 0
+        && number.promised() >= Math.max(firstNumber, secondNumber);
   }
 
   /**
    * Handles an arrival; returns whether messages sent after it can be missed.
    *
-   * @param again whether it was delivered before: messages between two such ones may have been
-   *     acknowledged at that time
+   * @param redelivered whether it was delivered before: messages between two such ones may have
+   *     been acknowledged at that time
    */
-  boolean suffices(LaneNumber number, boolean again) {
+  boolean recordAndCheckBaseline(LaneNumber number, boolean redelivered) {
     long sequence = number.sequence();
-    arrivals += sequence >= first ? 1 : 0;
-    anyRedelivered |= again;
-    if (isSure(number, again)) {
+    arrivals += sequence >= firstNumber ? 1 : 0;
+    anyRedelivered |= redelivered;
+    if (isReliableBaseline(number, redelivered)) {
       return true;
     }
-    if (again) {
+    if (redelivered) {
       return false;
     }
-    if (first == 0) {
-      first = sequence;
-    } else if (second == 0 && sequence != first) {
-      second = sequence;
+    if (firstNumber == 0) {
+      firstNumber = sequence;
+    } else if (secondNumber == 0 && sequence != firstNumber) {
+      secondNumber = sequence;
     }
     return false;
   }

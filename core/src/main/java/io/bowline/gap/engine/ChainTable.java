@@ -16,24 +16,24 @@ final class ChainTable {
 
   private static final int EVICTED_AT_ONCE = MAX_CHAINS / 10;
 
-  private final Consumer<LaneTrack> evicted;
-  private @Nullable LaneTrack[] places = new LaneTrack[64];
+  private final Consumer<LaneTrack> onEvicted;
+  private @Nullable LaneTrack[] slots = new LaneTrack[64];
   private int size;
 
   /**
    * The size at which chains are evicted. It is above the maximum only while more chains than that
    * are in use, which the messages in memory limit.
    */
-  private int evictAt = MAX_CHAINS;
+  private int evictionThreshold = MAX_CHAINS;
 
-  ChainTable(Consumer<LaneTrack> evicted) {
-    this.evicted = evicted;
+  ChainTable(Consumer<LaneTrack> onEvicted) {
+    this.onEvicted = onEvicted;
   }
 
   @Nullable LaneTrack find(int lane, String source, long epoch) {
-    int mask = places.length - 1;
+    int mask = slots.length - 1;
     int at = hash(lane, source, epoch) & mask;
-    for (LaneTrack chain = places[at]; chain != null; chain = places[at]) {
+    for (LaneTrack chain = slots[at]; chain != null; chain = slots[at]) {
       if (chain.epoch == epoch && chain.lane == lane && chain.source.equals(source)) {
         return chain;
       }
@@ -49,54 +49,56 @@ final class ChainTable {
 
   /** Adds a chain that was not found. */
   void add(LaneTrack chain) {
-    if (size >= evictAt) {
-      evictSilent();
+    if (size >= evictionThreshold) {
+      evictLeastRecentlySeen();
     }
-    if (2 * (size + 1) > places.length) {
-      rebuild(all(), places.length * 2);
+    if (2 * (size + 1) > slots.length) {
+      rebuild(all(), slots.length * 2);
     }
-    put(chain);
+    putInFreeSlot(chain);
   }
 
-  private void put(LaneTrack chain) {
-    int mask = places.length - 1;
+  private void putInFreeSlot(LaneTrack chain) {
+    int mask = slots.length - 1;
     int at = hash(chain.lane, chain.source, chain.epoch) & mask;
-    while (places[at] != null) {
+    while (slots[at] != null) {
       at = (at + 1) & mask;
     }
-    places[at] = chain;
+    slots[at] = chain;
     size++;
   }
 
   /** Chains without missing numbers are evicted first, and those in use never. */
-  private void evictSilent() {
+  private void evictLeastRecentlySeen() {
     List<LaneTrack> silent =
         all().stream()
             .filter(chain -> !chain.isInUse())
-            .sorted(Comparator.comparing(LaneTrack::misses).thenComparingLong(one -> one.lastSeen))
+            .sorted(
+                Comparator.comparing(LaneTrack::hasMissingNumbers)
+                    .thenComparingLong(one -> one.lastArrivalMillis))
             .limit(size - MAX_CHAINS + EVICTED_AT_ONCE)
             .toList();
     removeIf(new HashSet<>(silent)::contains);
-    evictAt = Math.max(MAX_CHAINS, size + EVICTED_AT_ONCE);
-    silent.forEach(evicted);
+    evictionThreshold = Math.max(MAX_CHAINS, size + EVICTED_AT_ONCE);
+    silent.forEach(onEvicted);
   }
 
   void removeIf(Predicate<LaneTrack> gone) {
     List<LaneTrack> kept = all();
     if (kept.removeIf(gone)) {
-      rebuild(kept, places.length);
+      rebuild(kept, slots.length);
     }
   }
 
   private void rebuild(List<LaneTrack> chains, int length) {
-    places = new LaneTrack[length];
+    slots = new LaneTrack[length];
     size = 0;
-    chains.forEach(this::put);
+    chains.forEach(this::putInFreeSlot);
   }
 
   List<LaneTrack> all() {
     List<LaneTrack> all = new ArrayList<>(size);
-    for (LaneTrack chain : places) {
+    for (LaneTrack chain : slots) {
       if (chain != null) {
         all.add(chain);
       }

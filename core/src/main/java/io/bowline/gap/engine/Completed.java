@@ -11,42 +11,42 @@ import io.bowline.message.engine.NumberSet;
  */
 final class Completed {
   /** The size of the window above the watermark. */
-  static final int WINDOW = 1_024;
+  static final int WINDOW_BITS = 1_024;
 
-  private static final int WORDS = WINDOW / Long.SIZE;
+  private static final int WINDOW_WORDS = WINDOW_BITS / Long.SIZE;
 
-  private static final long[] NONE = {};
+  private static final long[] NO_BITS = {};
 
   /**
    * The window of completed numbers above the watermark. It is empty until a number is completed
    * before a lower one.
    */
-  private long[] bits = NONE;
+  private long[] bits = NO_BITS;
 
   private final NumberSet holes = new NumberSet();
 
   /** The completed numbers that were set aside instead of processed. */
-  private final NumberSet setAside = new NumberSet();
+  private final NumberSet setAsideNumbers = new NumberSet();
 
   private long watermark;
-  private long highest;
+  private long highestCompleted;
 
   /** Creates a set that starts after this number. */
   Completed(long watermark) {
     this.watermark = watermark;
-    highest = watermark;
+    highestCompleted = watermark;
   }
 
   /** Restores a saved state. */
   Completed(ChainState saved) {
     watermark = saved.extent().watermark();
-    highest = watermark;
+    highestCompleted = watermark;
     saved.holes().forEach(hole -> holes.add(hole.from(), hole.to()));
-    saved.counts().setAside().forEach(range -> setAside.add(range.from(), range.to()));
+    saved.counts().setAside().forEach(range -> setAsideNumbers.add(range.from(), range.to()));
     for (int i = 0; i < saved.window().size() * Long.SIZE; i++) {
       if (((saved.window().get(i / Long.SIZE) >>> i) & 1) != 0) {
-        set(watermark + 1 + i);
-        highest = watermark + 1 + i;
+        setBit(watermark + 1 + i);
+        highestCompleted = watermark + 1 + i;
       }
     }
   }
@@ -57,30 +57,30 @@ final class Completed {
    * @param explained numbers that the watermark passes although they are not completed
    */
   void add(long number, NumberSet explained) {
-    highest = Math.max(highest, number);
+    highestCompleted = Math.max(highestCompleted, number);
     if (number <= watermark) {
       holes.remove(number, number);
       return;
     }
     if (number == watermark + 1 && bits.length == 0) {
       watermark = number;
-      advance(explained);
+      advanceWatermark(explained);
       return;
     }
-    if (number > watermark + WINDOW) {
-      slide(number - WINDOW);
+    if (number > watermark + WINDOW_BITS) {
+      slideWindowTo(number - WINDOW_BITS);
     }
-    set(number);
-    advance(explained);
+    setBit(number);
+    advanceWatermark(explained);
   }
 
   /** Moves the watermark to this number; numbers in between that are not completed become holes. */
-  private void slide(long to) {
-    for (int i = 0; i < WINDOW && watermark < to; i++) {
-      if (!isSet(watermark + 1)) {
+  private void slideWindowTo(long to) {
+    for (int i = 0; i < WINDOW_BITS && watermark < to; i++) {
+      if (!isBitSet(watermark + 1)) {
         holes.add(watermark + 1, watermark + 1);
       }
-      step();
+      incrementWatermark();
     }
     if (watermark < to) { // the watermark has passed the whole window
       holes.add(watermark + 1, to);
@@ -89,22 +89,22 @@ final class Completed {
   }
 
   /** Moves the watermark past completed and explained numbers. */
-  void advance(NumberSet explained) {
+  void advanceWatermark(NumberSet explained) {
     while (true) {
-      if (isSet(watermark + 1)) {
-        step();
-      } else if (watermark < highest && explained.contains(watermark + 1)) {
-        step();
+      if (isBitSet(watermark + 1)) {
+        incrementWatermark();
+      } else if (watermark < highestCompleted && explained.contains(watermark + 1)) {
+        incrementWatermark();
       } else {
         return;
       }
     }
   }
 
-  private void step() {
+  private void incrementWatermark() {
     watermark++;
     if (bits.length > 0) {
-      bits[word(watermark)] &= ~(1L << watermark);
+      bits[wordIndex(watermark)] &= ~(1L << watermark);
     }
   }
 
@@ -112,45 +112,45 @@ final class Completed {
   boolean contains(long number, NumberSet explained) {
     return number <= watermark
         ? !holes.contains(number) && !explained.contains(number)
-        : number <= watermark + WINDOW && isSet(number);
+        : number <= watermark + WINDOW_BITS && isBitSet(number);
   }
 
   /** The holes and the numbers above the watermark that are not completed, within a range. */
-  NumberSet lackingIn(long first, long last) {
+  NumberSet uncompletedBetween(long first, long last) {
     NumberSet lacking = NumberSet.between(watermark + 1, last);
-    for (int i = 1; i <= Math.min(WINDOW, highest - watermark); i++) {
-      if (isSet(watermark + i)) {
+    for (int i = 1; i <= Math.min(WINDOW_BITS, highestCompleted - watermark); i++) {
+      if (isBitSet(watermark + i)) {
         lacking.remove(watermark + i, watermark + i);
       }
     }
     holes.ranges().forEach(hole -> lacking.add(hole.from(), hole.to()));
-    return lacking.and(NumberSet.between(Math.max(1, first), last));
+    return lacking.intersect(NumberSet.between(Math.max(1, first), last));
   }
 
-  private void set(long number) {
-    bits = bits.length == 0 ? new long[WORDS] : bits;
-    bits[word(number)] |= 1L << number;
+  private void setBit(long number) {
+    bits = bits.length == 0 ? new long[WINDOW_WORDS] : bits;
+    bits[wordIndex(number)] |= 1L << number;
   }
 
   /** Whether a number above the watermark, within the window, is completed. */
-  boolean isSet(long number) {
-    return bits.length > 0 && (bits[word(number)] & (1L << number)) != 0;
+  boolean isBitSet(long number) {
+    return bits.length > 0 && (bits[wordIndex(number)] & (1L << number)) != 0;
   }
 
-  private static int word(long number) {
-    return (int) (number >>> 6) & (WORDS - 1);
+  private static int wordIndex(long number) {
+    return (int) (number >>> 6) & (WINDOW_WORDS - 1);
   }
 
   /** Adds the number of a message that was set aside. */
-  void setAside(long number) {
-    setAside.add(number, number);
-    if (setAside.count() > Done.MAX_SPANS) {
-      setAside.removeFirst();
+  void addSetAside(long number) {
+    setAsideNumbers.add(number, number);
+    if (setAsideNumbers.rangeCount() > Done.MAX_RANGES) {
+      setAsideNumbers.removeFirstRange();
     }
   }
 
-  NumberSet setAside() {
-    return setAside;
+  NumberSet setAsideNumbers() {
+    return setAsideNumbers;
   }
 
   long watermark() {
@@ -158,8 +158,8 @@ final class Completed {
   }
 
   /** The highest completed number, or the initial watermark. */
-  long highest() {
-    return highest;
+  long highestCompleted() {
+    return highestCompleted;
   }
 
   NumberSet holes() {
@@ -169,11 +169,11 @@ final class Completed {
   /**
    * The bits above the watermark, 64 in a word, the lowest first, without empty words at the end.
    */
-  long[] window() {
-    int length = (int) Math.min(WINDOW, highest - watermark);
+  long[] windowWords() {
+    int length = (int) Math.min(WINDOW_BITS, highestCompleted - watermark);
     long[] words = new long[Math.max(0, (length + Long.SIZE - 1) / Long.SIZE)];
     for (int i = 0; i < length; i++) {
-      if (isSet(watermark + 1 + i)) {
+      if (isBitSet(watermark + 1 + i)) {
         words[i / Long.SIZE] |= 1L << i;
       }
     }

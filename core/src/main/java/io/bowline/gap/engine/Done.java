@@ -14,107 +14,111 @@ import org.jspecify.annotations.Nullable;
  */
 final class Done {
   /** The maximum number of ranges of explained numbers, of holes, and of numbers set aside. */
-  static final int MAX_SPANS = 1_024;
+  static final int MAX_RANGES = 1_024;
 
-  private static final NumberSet NONE = new NumberSet(); // never written to
+  private static final NumberSet NO_NUMBERS = new NumberSet(); // never written to
 
-  private long base;
-  private @Nullable NumberSet explained;
-  private @Nullable Completed completed;
+  private long firstTrackedNumber;
+  private @Nullable NumberSet explainedNumbers;
+  private @Nullable Completed completedNumbers;
 
   /** Creates an empty state, without tracking completed numbers. */
   Done() {}
 
   /** Restores a saved state. */
   Done(ChainState saved) {
-    base = saved.extent().base();
-    completed = new Completed(saved);
-    saved.explained().forEach(this::explain);
+    firstTrackedNumber = saved.extent().base();
+    completedNumbers = new Completed(saved);
+    saved.explained().forEach(this::markNotExpected);
   }
 
   /** Numbers below this one are unknown; 0 before the first contact. */
-  long base() {
-    return base;
+  long firstTrackedNumber() {
+    return firstTrackedNumber;
   }
 
   /** Starts again with this number. */
-  void begin(long number) {
-    base = number;
-    completed = completed == null ? null : new Completed(number - 1);
+  void restartAt(long number) {
+    firstTrackedNumber = number;
+    completedNumbers = completedNumbers == null ? null : new Completed(number - 1);
   }
 
   /** Removes numbers below this one. */
-  void beginNotBelow(long number) {
-    base = Math.max(base, number);
+  void forgetNumbersBelow(long number) {
+    firstTrackedNumber = Math.max(firstTrackedNumber, number);
   }
 
   /** Tracks completed numbers from now on. */
-  void keepCompleted() {
-    completed = new Completed(Math.max(0, base - 1));
+  void startTrackingCompleted() {
+    completedNumbers = new Completed(Math.max(0, firstTrackedNumber - 1));
   }
 
   /** The completed numbers; null if they are not tracked. */
-  @Nullable Completed completed() {
-    return completed;
+  @Nullable Completed completedNumbers() {
+    return completedNumbers;
   }
 
   /** Adds the number of a finished message; {@code setAside} if it was not processed. */
-  void complete(long number, boolean setAside) {
-    Completed kept = completed;
-    if (kept == null || number < base) {
+  void markCompleted(long number, boolean setAside) {
+    Completed kept = completedNumbers;
+    if (kept == null || number < firstTrackedNumber) {
       return;
     }
-    if (explained != null) {
-      explained.remove(number, number);
+    if (explainedNumbers != null) {
+      explainedNumbers.remove(number, number);
     }
     if (setAside) {
-      kept.setAside(number);
+      kept.addSetAside(number);
     }
     kept.add(number, explainedOrNone());
-    while (kept.holes().count() > MAX_SPANS) {
-      base = kept.holes().removeFirst() + 1;
+    while (kept.holes().rangeCount() > MAX_RANGES) {
+      firstTrackedNumber = kept.holes().removeFirstRange() + 1;
     }
   }
 
   /** Whether this number is known to be completed. */
   boolean isCompleted(long number) {
-    return completed != null && number >= base && completed.contains(number, explainedOrNone());
+    return completedNumbers != null
+        && number >= firstTrackedNumber
+        && completedNumbers.contains(number, explainedOrNone());
   }
 
   /** The tracked numbers below this one that are neither completed nor explained. */
   NumberSet outstandingBelow(long end) {
-    return completed == null
+    return completedNumbers == null
         ? new NumberSet()
-        : completed.lackingIn(base, end - 1).without(explainedOrNone());
+        : completedNumbers
+            .uncompletedBetween(firstTrackedNumber, end - 1)
+            .without(explainedOrNone());
   }
 
   private NumberSet explainedOrNone() {
-    return explained == null ? NONE : explained;
+    return explainedNumbers == null ? NO_NUMBERS : explainedNumbers;
   }
 
   /** Adds numbers that have not arrived and are not expected any more. */
-  void explain(Range range) {
-    NumberSet spans = explained == null ? new NumberSet() : explained;
-    explained = spans;
+  void markNotExpected(Range range) {
+    NumberSet spans = explainedNumbers == null ? new NumberSet() : explainedNumbers;
+    explainedNumbers = spans;
     spans.add(range.from(), range.to());
-    if (spans.count() > MAX_SPANS) {
-      beginNotBelow(spans.removeFirst() + 1);
+    if (spans.rangeCount() > MAX_RANGES) {
+      forgetNumbersBelow(spans.removeFirstRange() + 1);
     }
-    if (completed != null) {
-      completed.advance(spans);
+    if (completedNumbers != null) {
+      completedNumbers.advanceWatermark(spans);
     }
   }
 
   /** Handles the arrival of a number; returns whether it was explained. */
   boolean arriveIfExplained(long number) {
-    boolean known = explained != null && explained.contains(number);
-    if (known && completed == null) { // else it stays explained until it is completed
+    boolean known = explainedNumbers != null && explainedNumbers.contains(number);
+    if (known && completedNumbers == null) { // else it stays explained until it is completed
       explainedOrNone().remove(number, number);
     }
     return known;
   }
 
-  List<Range> explained() {
+  List<Range> explainedRanges() {
     return explainedOrNone().ranges();
   }
 }

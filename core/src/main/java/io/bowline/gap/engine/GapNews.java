@@ -15,9 +15,9 @@ public sealed interface GapNews {
    * Some numbers between the first messages of a chain have not arrived. They may lie before the
    * group's first message, so they are no gap.
    *
-   * @param absent how many of the numbers from the first to the last
+   * @param absentCount how many of the numbers from the first to the last
    */
-  record Unchecked(Gap.Chain chain, long first, long last, long absent) implements GapNews {}
+  record Unchecked(Gap.Chain chain, long first, long last, long absentCount) implements GapNews {}
 
   /**
    * A chain continues with this number, and its earlier state may have been removed for its age. A

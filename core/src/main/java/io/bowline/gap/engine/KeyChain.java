@@ -10,33 +10,34 @@ final class KeyChain {
   /** The maximum number of missing ranges; further ones are reported at once. */
   static final int MAX_OPEN_RANGES = 64;
 
-  private final MissingRanges open = new MissingRanges(MAX_OPEN_RANGES);
-  private long expected;
+  private final MissingRanges missingRanges = new MissingRanges(MAX_OPEN_RANGES);
+  private long nextExpectedNumber;
 
   /** Begins with the first number that has arrived; lower numbers are not expected. */
   KeyChain(KeyNumber first) {
-    expected = first.sequence() + 1;
+    nextExpectedNumber = first.sequence() + 1;
   }
 
-  void arrived(KeyNumber number, long now) {
+  void onNumberArrived(KeyNumber number, long now) {
     long sequence = number.sequence();
-    if (sequence > expected && !number.first()) {
-      open.add(Missing.suspect(expected, sequence - 1, now).promisedAt(now));
+    if (sequence > nextExpectedNumber && !number.first()) {
+      missingRanges.add(
+          Missing.suspectedRange(nextExpectedNumber, sequence - 1, now).asConfirmedAt(now));
     }
-    open.take(sequence, sequence, arrived -> {});
-    open.take(number.firstVoided(), number.lastVoided(), voided -> {});
-    expected = Math.max(expected, sequence + 1);
+    missingRanges.removeNumbers(sequence, sequence, arrived -> {});
+    missingRanges.removeNumbers(number.firstVoided(), number.lastVoided(), voided -> {});
+    nextExpectedNumber = Math.max(nextExpectedNumber, sequence + 1);
   }
 
   /** Returns what to report now: numbers missing since before this time, or beyond the limit. */
-  List<Missing> due(long before) {
+  List<Missing> takeDueRanges(long before) {
     List<Missing> due = new ArrayList<>();
-    open.due(before, due::add);
-    open.takeCrowded();
+    missingRanges.reportOverdue(before, due::add);
+    missingRanges.takeExcessRanges();
     return due;
   }
 
-  boolean waiting() {
-    return open.suspects();
+  boolean hasSuspectedRanges() {
+    return missingRanges.hasSuspectedRanges();
   }
 }

@@ -15,9 +15,9 @@ import java.util.function.BiConsumer;
  */
 final class KeyGaps {
   private final KeyTable keys;
-  private final Map<KeyId, KeyChain> waiting = new HashMap<>();
-  private final Map<Integer, Long> salts = new HashMap<>();
-  private long assignments;
+  private final Map<KeyId, KeyChain> keysWithSuspectedGaps = new HashMap<>();
+  private final Map<Integer, Long> saltByLane = new HashMap<>();
+  private long assignmentCount;
 
   /** A key of one producer instance in a lane. */
   record KeyId(int lane, String source, long epoch, String key) {}
@@ -26,25 +26,26 @@ final class KeyGaps {
     this.keys = keys;
   }
 
-  void arrived(int lane, Received message, Stamp stamp, long now) {
+  void onMessageArrived(int lane, Received message, Stamp stamp, long now) {
     KeyNumber number = stamp.number();
     String key = message.key().orElse(null);
     if (number == null || key == null) {
       return;
     }
     long chain = stamp.source().hashCode() * 31L + stamp.epoch();
-    long hash = KeyTable.hash(key, chain * 0x9E3779B97F4A7C15L + salt(lane));
+    long hash = KeyTable.hash(key, chain * 0x9E3779B97F4A7C15L + saltOfLane(lane));
     long sequence = number.sequence();
     long last = 0;
     if (!keys.find(hash)) {
       keys.add(hash, sequence, 0);
     } else {
-      last = keys.sequence(sequence);
-      keys.update(Math.max(last, sequence), 0);
+      last = keys.lastKeySequence(sequence);
+      keys.updateFoundEntry(Math.max(last, sequence), 0);
     }
     boolean jumps = last > 0 && sequence > last + 1;
-    if (jumps || !waiting.isEmpty()) {
-      track(new KeyId(lane, stamp.source(), stamp.epoch(), key), number, jumps ? last : 0, now);
+    if (jumps || !keysWithSuspectedGaps.isEmpty()) {
+      trackMissingNumbers(
+          new KeyId(lane, stamp.source(), stamp.epoch(), key), number, jumps ? last : 0, now);
     }
   }
 
@@ -52,38 +53,39 @@ final class KeyGaps {
    * The salt for the hashes of a lane's keys. It differs for each assignment, so that the state
    * ends with the assignment.
    */
-  private long salt(int lane) {
-    return salts.computeIfAbsent(lane, fresh -> - ++assignments);
+  private long saltOfLane(int lane) {
+    return saltByLane.computeIfAbsent(lane, fresh -> - ++assignmentCount);
   }
 
-  private void track(KeyId id, KeyNumber number, long jumpedFrom, long now) {
-    KeyChain chain = waiting.get(id);
+  private void trackMissingNumbers(KeyId id, KeyNumber number, long jumpedFrom, long now) {
+    KeyChain chain = keysWithSuspectedGaps.get(id);
     if (chain == null && jumpedFrom > 0) {
       chain = new KeyChain(new KeyNumber(jumpedFrom, 0, false));
     }
     if (chain == null) {
       return;
     }
-    chain.arrived(number, now);
-    if (chain.waiting()) {
-      waiting.put(id, chain);
+    chain.onNumberArrived(number, now);
+    if (chain.hasSuspectedRanges()) {
+      keysWithSuspectedGaps.put(id, chain);
     } else {
-      waiting.remove(id);
+      keysWithSuspectedGaps.remove(id);
     }
   }
 
   boolean isEmpty() {
-    return waiting.isEmpty();
+    return keysWithSuspectedGaps.isEmpty();
   }
 
   /** Reports numbers missing since before this time, each once. */
-  void due(long before, BiConsumer<KeyId, Missing> report) {
-    waiting.forEach((id, chain) -> chain.due(before).forEach(range -> report.accept(id, range)));
-    waiting.values().removeIf(chain -> !chain.waiting());
+  void reportOverdue(long before, BiConsumer<KeyId, Missing> report) {
+    keysWithSuspectedGaps.forEach(
+        (id, chain) -> chain.takeDueRanges(before).forEach(range -> report.accept(id, range)));
+    keysWithSuspectedGaps.values().removeIf(chain -> !chain.hasSuspectedRanges());
   }
 
-  void forget(Set<Integer> lanes) {
-    salts.keySet().removeAll(lanes);
-    waiting.keySet().removeIf(id -> lanes.contains(id.lane));
+  void forgetLanes(Set<Integer> lanes) {
+    saltByLane.keySet().removeAll(lanes);
+    keysWithSuspectedGaps.keySet().removeIf(id -> lanes.contains(id.lane));
   }
 }

@@ -11,13 +11,13 @@ final class KeyTable {
   /** The maximum number of keys: 131,072, in 2 MiB. */
   static final int MAX_KEYS = 1 << 17;
 
-  private static final int BUCKET = 8;
-  private static final int STRIDE = 2;
+  private static final int ENTRIES_PER_BUCKET = 8;
+  private static final int LONGS_PER_ENTRY = 2;
 
-  private long[] entries = new long[128 * BUCKET * STRIDE];
+  private long[] entries = new long[128 * ENTRIES_PER_BUCKET * LONGS_PER_ENTRY];
 
   /** The index of the entry found by the last {@link #find}. */
-  private int found;
+  private int foundIndex;
 
   /**
    * A hash of a key; never 0.
@@ -25,26 +25,28 @@ final class KeyTable {
    * @param salt separates the keys of one chain from all others
    */
   static long hash(String key, long salt) {
-    long hash = mix(salt);
+    long hash = mixBits(salt);
     for (int i = 0; i < key.length(); i++) {
       hash = (hash ^ key.charAt(i)) * 0x9FB21C651E98DF25L;
       hash ^= hash >>> 32;
     }
-    hash = mix(hash);
+    hash = mixBits(hash);
     return hash == 0 ? 1 : hash;
   }
 
-  private static long mix(long hash) {
+  private static long mixBits(long hash) {
     long mixed = (hash ^ (hash >>> 32)) * 0xD6E8FEB86659FD93L;
     return mixed ^ (mixed >>> 32);
   }
 
   /** Finds a key; the following methods then refer to it. */
   boolean find(long hash) {
-    int bucket = bucket(hash);
-    for (int at = bucket; at < bucket + BUCKET * STRIDE; at += STRIDE) {
+    int bucket = bucketOffset(hash);
+    for (int at = bucket;
+        at < bucket + ENTRIES_PER_BUCKET * LONGS_PER_ENTRY;
+        at += LONGS_PER_ENTRY) {
       if (entries[at] == hash) {
-        found = at > bucket ? closer(at) : at;
+        foundIndex = at > bucket ? swapWithPrevious(at) : at;
         return true;
       }
     }
@@ -52,8 +54,8 @@ final class KeyTable {
   }
 
   /** Swaps the entry with the previous one, so that used entries move to the front. */
-  private int closer(int at) {
-    int before = at - STRIDE;
+  private int swapWithPrevious(int at) {
+    int before = at - LONGS_PER_ENTRY;
     long hash = entries[before];
     long numbers = entries[before + 1];
     entries[before] = entries[at];
@@ -64,37 +66,40 @@ final class KeyTable {
   }
 
   /** The key's last number, given a number that is less than two billion away. */
-  long sequence(long near) {
-    return nearest((int) (entries[found + 1] >>> 32), near);
+  long lastKeySequence(long near) {
+    return nearestWithLowBits((int) (entries[foundIndex + 1] >>> 32), near);
   }
 
   /** The key's last number in the lane, given a number that is less than two billion away. */
-  long laneSequence(long near) {
-    return nearest((int) entries[found + 1], near);
+  long lastLaneSequence(long near) {
+    return nearestWithLowBits((int) entries[foundIndex + 1], near);
   }
 
-  private static long nearest(int low, long near) {
+  private static long nearestWithLowBits(int low, long near) {
     return near - ((int) near - low);
   }
 
-  void update(long sequence, long laneSequence) {
-    entries[found + 1] = (sequence << 32) | (laneSequence & 0xffff_ffffL);
+  void updateFoundEntry(long sequence, long laneSequence) {
+    entries[foundIndex + 1] = (sequence << 32) | (laneSequence & 0xffff_ffffL);
   }
 
   /** Adds a key that was not found. */
   void add(long hash, long sequence, long laneSequence) {
-    int bucket = bucket(hash);
-    while (entries[bucket + (BUCKET - 1) * STRIDE] != 0 && entries.length < MAX_KEYS * STRIDE) {
+    int bucket = bucketOffset(hash);
+    while (entries[bucket + (ENTRIES_PER_BUCKET - 1) * LONGS_PER_ENTRY] != 0
+        && entries.length < MAX_KEYS * LONGS_PER_ENTRY) {
       grow();
-      bucket = bucket(hash);
+      bucket = bucketOffset(hash);
     }
-    push(bucket, hash, (sequence << 32) | (laneSequence & 0xffff_ffffL));
+    insertAtFront(bucket, hash, (sequence << 32) | (laneSequence & 0xffff_ffffL));
   }
 
   /** Inserts an entry at the front of a bucket; a full bucket drops its last entry. */
-  private void push(int bucket, long hash, long numbers) {
-    for (int at = bucket + BUCKET * STRIDE - 1; at >= bucket + STRIDE; at--) {
-      entries[at] = entries[at - STRIDE];
+  private void insertAtFront(int bucket, long hash, long numbers) {
+    for (int at = bucket + ENTRIES_PER_BUCKET * LONGS_PER_ENTRY - 1;
+        at >= bucket + LONGS_PER_ENTRY;
+        at--) {
+      entries[at] = entries[at - LONGS_PER_ENTRY];
     }
     entries[bucket] = hash;
     entries[bucket + 1] = numbers;
@@ -103,17 +108,19 @@ final class KeyTable {
   private void grow() {
     long[] old = entries;
     entries = new long[old.length * 2];
-    for (int bucket = 0; bucket < old.length; bucket += BUCKET * STRIDE) {
-      for (int at = bucket + (BUCKET - 1) * STRIDE; at >= bucket; at -= STRIDE) {
+    for (int bucket = 0; bucket < old.length; bucket += ENTRIES_PER_BUCKET * LONGS_PER_ENTRY) {
+      for (int at = bucket + (ENTRIES_PER_BUCKET - 1) * LONGS_PER_ENTRY;
+          at >= bucket;
+          at -= LONGS_PER_ENTRY) {
         if (old[at] != 0) {
-          push(bucket(old[at]), old[at], old[at + 1]);
+          insertAtFront(bucketOffset(old[at]), old[at], old[at + 1]);
         }
       }
     }
   }
 
-  private int bucket(long hash) {
-    int buckets = entries.length / (BUCKET * STRIDE);
-    return ((int) (hash >>> 40) & (buckets - 1)) * BUCKET * STRIDE;
+  private int bucketOffset(long hash) {
+    int buckets = entries.length / (ENTRIES_PER_BUCKET * LONGS_PER_ENTRY);
+    return ((int) (hash >>> 40) & (buckets - 1)) * ENTRIES_PER_BUCKET * LONGS_PER_ENTRY;
   }
 }

@@ -15,27 +15,29 @@ final class LaneKeys {
   }
 
   /** Handles a message with this number in its lane. */
-  void arrived(Received message, @Nullable KeyNumber number, long inLane, LaneTrack chain) {
+  void onMessageArrived(
+      Received message, @Nullable KeyNumber number, long inLane, LaneTrack chain) {
     String key = message.key().orElse(null);
     if (key == null || number == null) {
       return;
     }
-    long hash = KeyTable.hash(key, chain.salt);
+    long hash = KeyTable.hash(key, chain.keyHashSalt);
     long sequence = number.sequence();
     if (!keys.find(hash)) {
       keys.add(hash, sequence, inLane);
       return;
     }
-    long last = keys.sequence(sequence);
+    long last = keys.lastKeySequence(sequence);
     if (sequence <= last) {
       return; // the message is late, or a duplicate
     }
-    if (sequence > last + 1 && !number.first() && chain.misses()) {
+    if (sequence > last + 1 && !number.first() && chain.hasMissingNumbers()) {
       long to = number.voided() > 0 ? number.firstVoided() - 1 : sequence - 1;
       if (to > last) {
-        chain.name(keys.laneSequence(inLane), inLane, new KeyNumbers(key, last + 1, to));
+        chain.addKeyToMissingRanges(
+            keys.lastLaneSequence(inLane), inLane, new KeyNumbers(key, last + 1, to));
       }
     }
-    keys.update(sequence, inLane);
+    keys.updateFoundEntry(sequence, inLane);
   }
 }

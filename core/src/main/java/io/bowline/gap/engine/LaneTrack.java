@@ -25,90 +25,90 @@ final class LaneTrack {
   final long epoch;
 
   /** Identifies this object, also among earlier ones for the same numbers. */
-  final long salt;
+  final long keyHashSalt;
 
   /** The time of the last arrival. */
-  long lastSeen;
+  long lastArrivalMillis;
 
   /** Whether another chain has replaced this one. */
   boolean superseded;
 
-  boolean unsaved;
+  boolean hasUnsavedChanges;
 
   /** Whether this chain is in the detector's list of chains to save. */
-  boolean listed;
+  boolean queuedForSave;
 
   private final Observer observer;
-  private Done done = new Done();
-  private long next;
-  private long promised;
-  private long duplicates;
+  private Done doneNumbers = new Done();
+  private long nextExpectedNumber;
+  private long confirmedUpTo;
+  private long duplicateCount;
 
   /** Finds the number from which the chain is checked; null once checking has begun. */
-  private @Nullable ChainStart contact = new ChainStart();
+  private @Nullable ChainStart provisionalStart = new ChainStart();
 
-  private MissingRanges missing = new MissingRanges();
+  private MissingRanges missingRanges = new MissingRanges();
 
   /** Receives the changes of a chain. */
   interface Observer {
-    void report(LaneTrack chain, Missing range, State state);
+    void onRangeReported(LaneTrack chain, Missing range, State state);
 
     /** A key was added to a range. */
-    void named(LaneTrack chain, Missing range);
+    void onKeyAdded(LaneTrack chain, Missing range);
 
     /** Checking begins, and so many numbers between the first arrivals have not arrived. */
-    void unchecked(LaneTrack chain, long first, long last, long absent);
+    void onUncheckedNumbers(LaneTrack chain, long first, long last, long absent);
 
     /** Missing numbers are no longer tracked, since the chain has too many ranges of them. */
-    void dropped(LaneTrack chain, Missing range);
+    void onRangeDropped(LaneTrack chain, Missing range);
 
     /** There are new missing numbers. */
-    void suspects(LaneTrack chain);
+    void onSuspectsAdded(LaneTrack chain);
 
     /** Missing numbers that were not reported have arrived. */
-    void suspectsLess(LaneTrack chain);
+    void onSuspectsRemoved(LaneTrack chain);
   }
 
   /**
    * Creates a chain of which nothing has arrived.
    *
-   * @param salt different for each object
+   * @param keyHashSalt different for each object
    */
-  LaneTrack(int lane, String source, long epoch, long salt, Observer observer) {
+  LaneTrack(int lane, String source, long epoch, long keyHashSalt, Observer observer) {
     this.lane = lane;
     this.source = source;
     this.epoch = epoch;
-    this.salt = salt;
+    this.keyHashSalt = keyHashSalt;
     this.observer = observer;
   }
 
   /** Ends the provisional phase: all earlier messages were saved. */
   void endProvisionalPhase() {
-    contact = null;
+    provisionalStart = null;
   }
 
   /** Handles the number of a message that has arrived, and returns what it shows. */
-  ArrivalKind arrived(LaneNumber number, boolean again, long now) {
-    lastSeen = now;
+  ArrivalKind onMessageArrived(LaneNumber number, boolean redelivered, long now) {
+    lastArrivalMillis = now;
     long sequence = number.sequence();
     ArrivalKind sight;
-    if (done.base() == 0) {
-      sight = begins(number, now);
-    } else if (sequence < next) {
-      sight = again(sequence);
-    } else if (sequence == next) {
-      next = sequence + 1;
+    if (doneNumbers.firstTrackedNumber() == 0) {
+      sight = onFirstArrival(number, now);
+    } else if (sequence < nextExpectedNumber) {
+      sight = onLateOrDuplicateArrival(sequence);
+    } else if (sequence == nextExpectedNumber) {
+      nextExpectedNumber = sequence + 1;
       sight = ArrivalKind.IN_ORDER;
     } else {
-      sight = ahead(sequence, now);
+      sight = onArrivalAhead(sequence, now);
     }
-    if (contact != null) {
-      done.begin(next);
-      if (contact.suffices(number, again)) {
-        beginChecking(contact);
+    if (provisionalStart != null) {
+      doneNumbers.restartAt(nextExpectedNumber);
+      if (provisionalStart.recordAndCheckBaseline(number, redelivered)) {
+        beginChecking(provisionalStart);
       }
     }
-    appliesToOthers(number, now);
+    applyVoidedAndConfirmed(number, now);
     return superseded && (sight == ArrivalKind.IN_ORDER || sight == ArrivalKind.AHEAD)
         ? ArrivalKind.ZOMBIE
         : sight;
@@ -118,205 +118,208 @@ final class LaneTrack {
    * Handles the first contact. If all earlier messages were saved, a chain with a known beginning
    * is expected from there.
    */
-  private ArrivalKind begins(LaneNumber number, long now) {
-    long first = firstAsked(number);
-    done.begin(first);
-    next = first;
+  private ArrivalKind onFirstArrival(LaneNumber number, long now) {
+    long first = firstExpectedNumber(number);
+    doneNumbers.restartAt(first);
+    nextExpectedNumber = first;
     if (number.sequence() > first) {
-      return ahead(number.sequence(), now);
+      return onArrivalAhead(number.sequence(), now);
     }
-    next++;
+    nextExpectedNumber++;
     return ArrivalKind.BASELINE;
   }
 
   private void beginChecking(ChainStart start) {
-    contact = null;
-    long absent = start.absentBelow(next);
+    provisionalStart = null;
+    long absent = start.countAbsentBelow(nextExpectedNumber);
     if (absent > 0) {
-      observer.unchecked(this, start.first(), next - 1, absent);
+      observer.onUncheckedNumbers(this, start.firstNumber(), nextExpectedNumber - 1, absent);
     }
   }
 
   /** The first expected number of a new chain. */
-  private long firstAsked(LaneNumber number) {
-    return contact == null && number.opens() > 0 ? number.opens() : number.sequence();
+  private long firstExpectedNumber(LaneNumber number) {
+    return provisionalStart == null && number.opens() > 0 ? number.opens() : number.sequence();
   }
 
-  private ArrivalKind ahead(long sequence, long now) {
-    boolean unsure = contact != null;
+  private ArrivalKind onArrivalAhead(long sequence, long now) {
+    boolean unsure = provisionalStart != null;
     if (!unsure) {
-      misses(next, sequence - 1, now);
+      addSuspectedRange(nextExpectedNumber, sequence - 1, now);
     }
-    next = sequence + 1;
+    nextExpectedNumber = sequence + 1;
     return unsure ? ArrivalKind.BASELINE : ArrivalKind.AHEAD;
   }
 
-  private void misses(long from, long to, long now) {
-    missing.add(Missing.suspect(from, to, now));
-    observer.suspects(this);
+  private void addSuspectedRange(long from, long to, long now) {
+    missingRanges.add(Missing.suspectedRange(from, to, now));
+    observer.onSuspectsAdded(this);
   }
 
   /**
    * Handles a watermark: it confirms earlier numbers like the next message would, but has none
    * itself.
    */
-  void marked(LaneNumber mark, boolean again, long now) {
-    lastSeen = now;
-    if (done.base() == 0) {
-      next = firstAsked(mark);
-      done.begin(next);
+  void onWatermarkArrived(LaneNumber mark, boolean redelivered, long now) {
+    lastArrivalMillis = now;
+    if (doneNumbers.firstTrackedNumber() == 0) {
+      nextExpectedNumber = firstExpectedNumber(mark);
+      doneNumbers.restartAt(nextExpectedNumber);
     }
-    if (contact != null) {
-      next = Math.max(next, mark.sequence());
-      done.begin(next);
-      if (contact.isSure(mark, again)) {
-        beginChecking(contact);
+    if (provisionalStart != null) {
+      nextExpectedNumber = Math.max(nextExpectedNumber, mark.sequence());
+      doneNumbers.restartAt(nextExpectedNumber);
+      if (provisionalStart.isReliableBaseline(mark, redelivered)) {
+        beginChecking(provisionalStart);
       }
-    } else if (mark.sequence() > next) { // what it voids is reported once, confirmed or not
-      misses(next, mark.sequence() - 1, now);
-      next = mark.sequence();
+    } else if (mark.sequence()
+        > nextExpectedNumber) { // what it voids is reported once, confirmed or not
+      addSuspectedRange(nextExpectedNumber, mark.sequence() - 1, now);
+      nextExpectedNumber = mark.sequence();
     }
-    appliesToOthers(mark, now);
+    applyVoidedAndConfirmed(mark, now);
     // Unlike a message, a watermark is acknowledged at once, so what it says has to be saved
     // now.
-    unsaved |= misses() || !mark.voided().isEmpty() || mark.opens() > 0;
+    hasUnsavedChanges |= hasMissingNumbers() || !mark.voided().isEmpty() || mark.opens() > 0;
   }
 
-  private void appliesToOthers(LaneNumber number, long now) {
+  private void applyVoidedAndConfirmed(LaneNumber number, long now) {
     if (number.opens() > 1 || !number.voided().isEmpty()) {
-      explained(number);
+      closeVoidedRanges(number);
     }
-    promised = Math.max(promised, number.promised());
-    missing.promise(promised, now);
+    confirmedUpTo = Math.max(confirmedUpTo, number.promised());
+    missingRanges.confirmUpTo(confirmedUpTo, now);
   }
 
-  private ArrivalKind again(long sequence) {
-    boolean late = missing.take(sequence, sequence, reporting(State.FILLED));
-    unsaved |= late;
-    if (late || done.arriveIfExplained(sequence)) {
+  private ArrivalKind onLateOrDuplicateArrival(long sequence) {
+    boolean late =
+        missingRanges.removeNumbers(sequence, sequence, closedRangeReporter(State.FILLED));
+    hasUnsavedChanges |= late;
+    if (late || doneNumbers.arriveIfExplained(sequence)) {
       return ArrivalKind.LATE;
     }
-    if (sequence < done.base()) {
+    if (sequence < doneNumbers.firstTrackedNumber()) {
       return ArrivalKind.BEFORE_BASELINE;
     }
-    duplicates++;
+    duplicateCount++;
     return ArrivalKind.DUPLICATE;
   }
 
-  private void explained(LaneNumber number) {
+  private void closeVoidedRanges(LaneNumber number) {
     for (Range range : number.voided()) {
-      explain(range.from(), range.to(), State.VOIDED);
+      closeMissingRange(range.from(), range.to(), State.VOIDED);
     }
     if (number.opens() > 1) {
-      explain(1, number.opens() - 1, State.VOIDED);
+      closeMissingRange(1, number.opens() - 1, State.VOIDED);
     }
   }
 
   /** Removes numbers that are not expected any more; returns whether any was missing. */
-  boolean explain(long from, long to, State state) {
+  boolean closeMissingRange(long from, long to, State state) {
     boolean any =
-        missing.take(
+        missingRanges.removeNumbers(
             from,
             to,
             range -> {
-              done.explain(new Range(range.from(), range.to()));
-              reporting(state).accept(range);
+              doneNumbers.markNotExpected(new Range(range.from(), range.to()));
+              closedRangeReporter(state).accept(range);
             });
-    unsaved |= any;
+    hasUnsavedChanges |= any;
     return any;
   }
 
   /** Adds a key with missing numbers between these two numbers of the lane. */
-  void name(long after, long before, KeyNumbers key) {
-    missing.name(
+  void addKeyToMissingRanges(long after, long before, KeyNumbers key) {
+    missingRanges.addKeyBetween(
         after,
         before,
         key,
         range -> {
           // The message may stay unfinished, and cannot name the key again after a restart.
-          unsaved = true;
-          observer.named(this, range);
+          hasUnsavedChanges = true;
+          observer.onKeyAdded(this, range);
         });
   }
 
-  private Consumer<Missing> reporting(State state) {
+  private Consumer<Missing> closedRangeReporter(State state) {
     return range -> {
       if (range.reported()) {
-        observer.report(this, range, state);
+        observer.onRangeReported(this, range, state);
       } else {
-        observer.suspectsLess(this);
+        observer.onSuspectsRemoved(this);
       }
     };
   }
 
   /** Reports confirmed numbers that are overdue; returns whether unreported ones remain. */
-  boolean due(long promisedBy) {
-    missing.due(
+  boolean reportOverdue(long promisedBy) {
+    missingRanges.reportOverdue(
         promisedBy,
         range -> {
-          unsaved = true;
-          observer.report(this, range, State.GAP);
+          hasUnsavedChanges = true;
+          observer.onRangeReported(this, range, State.GAP);
         });
-    for (Missing range : missing.takeCrowded()) {
-      done.beginNotBelow(range.to() + 1);
-      observer.dropped(this, range);
+    for (Missing range : missingRanges.takeExcessRanges()) {
+      doneNumbers.forgetNumbersBelow(range.to() + 1);
+      observer.onRangeDropped(this, range);
     }
-    return missing.suspects();
+    return missingRanges.hasSuspectedRanges();
   }
 
-  boolean misses() {
-    return !missing.isEmpty();
+  boolean hasMissingNumbers() {
+    return !missingRanges.isEmpty();
   }
 
   /**
    * Whether the chain has changes to save, or messages that will change it when they are finished.
    */
   boolean isInUse() {
-    if (listed || done.completed() == null) {
-      return listed;
+    if (queuedForSave || doneNumbers.completedNumbers() == null) {
+      return queuedForSave;
     }
-    NumberSet unfinished = done.outstandingBelow(next);
-    missing.all().forEach(range -> unfinished.remove(range.from(), range.to()));
+    NumberSet unfinished = doneNumbers.outstandingBelow(nextExpectedNumber);
+    missingRanges.all().forEach(range -> unfinished.remove(range.from(), range.to()));
     return !unfinished.isEmpty();
   }
 
-  List<Missing> missing() {
-    return missing.all();
+  List<Missing> missingRanges() {
+    return missingRanges.all();
   }
 
   /** Tracks finished numbers from now on. */
-  void keepCompleted() {
-    done.keepCompleted();
+  void startTrackingCompleted() {
+    doneNumbers.startTrackingCompleted();
   }
 
   /** Records that a message was processed, or set aside with its dead letter confirmed. */
-  void completed(long number, boolean setAside) {
-    unsaved |= done.completed() != null;
-    done.complete(number, setAside);
+  void markCompleted(long number, boolean setAside) {
+    hasUnsavedChanges |= doneNumbers.completedNumbers() != null;
+    doneNumbers.markCompleted(number, setAside);
   }
 
   /** Whether this number is known to be finished. */
   boolean isCompleted(long number) {
-    return done.isCompleted(number);
+    return doneNumbers.isCompleted(number);
   }
 
   /** The state to save; null if finished numbers are not tracked. */
-  @Nullable ChainState state() {
-    Completed kept = done.completed();
-    return kept == null ? null : ChainSnapshots.state(this, kept);
+  @Nullable ChainState stateToSave() {
+    Completed kept = doneNumbers.completedNumbers();
+    return kept == null ? null : ChainSnapshots.toChainState(this, kept);
   }
 
   /** The number of repeated arrivals. */
-  long duplicates() {
-    return duplicates;
+  long duplicateCount() {
+    return duplicateCount;
   }
 
-  ChainState.Extent extent(long watermark) {
-    return new ChainState.Extent(done.base(), watermark, contact == null);
+  ChainState.Extent toExtent(long watermark) {
+    return new ChainState.Extent(
+        doneNumbers.firstTrackedNumber(), watermark, provisionalStart == null);
   }
 
-  List<Range> explained() {
-    return done.explained();
+  List<Range> explainedRanges() {
+    return doneNumbers.explainedRanges();
   }
 
   /**
@@ -326,14 +329,15 @@ final class LaneTrack {
    * @param inTurn whether the grace period of missing numbers continues; otherwise it starts again
    */
   void restore(ChainState saved, long now, boolean inTurn) {
-    done = new Done(saved);
-    ChainSnapshots restored = new ChainSnapshots(saved, Objects.requireNonNull(done.completed()));
-    duplicates = saved.counts().duplicates();
-    contact = saved.extent().firm() ? null : contact;
-    next = Math.min(restored.highest(), Long.MAX_VALUE - 1) + 1;
-    missing = restored.missing(now, inTurn);
-    if (misses()) {
-      observer.suspects(this);
+    doneNumbers = new Done(saved);
+    ChainSnapshots restored =
+        new ChainSnapshots(saved, Objects.requireNonNull(doneNumbers.completedNumbers()));
+    duplicateCount = saved.counts().duplicates();
+    provisionalStart = saved.extent().firm() ? null : provisionalStart;
+    nextExpectedNumber = Math.min(restored.highestKnownNumber(), Long.MAX_VALUE - 1) + 1;
+    missingRanges = restored.restoreMissingRanges(now, inTurn);
+    if (hasMissingNumbers()) {
+      observer.onSuspectsAdded(this);
     }
   }
 }

@@ -9,21 +9,21 @@ import java.util.function.Consumer;
 /** The missing ranges of a chain in ascending order, both suspected and reported. Pure. */
 final class MissingRanges {
   /** The maximum number of ranges of a lane's chain; beyond it, the lowest are dropped. */
-  static final int MAX = 256;
+  static final int DEFAULT_MAX_RANGES = 256;
 
   private final List<Missing> ranges = new ArrayList<>(0);
 
   /** Whether any range is unconfirmed, so that confirmations have to be checked. */
-  private boolean someNotPromised;
+  private boolean hasUnconfirmedRange;
 
-  private final int max;
+  private final int maxRanges;
 
   MissingRanges() {
-    this(MAX);
+    this(DEFAULT_MAX_RANGES);
   }
 
-  MissingRanges(int max) {
-    this.max = max;
+  MissingRanges(int maxRanges) {
+    this.maxRanges = maxRanges;
   }
 
   boolean isEmpty() {
@@ -33,35 +33,35 @@ final class MissingRanges {
   /** Adds a range above all others. */
   void add(Missing range) {
     ranges.add(range);
-    someNotPromised |= !range.promised();
+    hasUnconfirmedRange |= !range.isConfirmed();
   }
 
   /** Marks all numbers up to this one as confirmed by the current arrival. */
-  void promise(long upTo, long now) {
-    if (!someNotPromised) {
+  void confirmUpTo(long upTo, long now) {
+    if (!hasUnconfirmedRange) {
       return;
     }
-    someNotPromised = false;
+    hasUnconfirmedRange = false;
     for (int i = 0; i < ranges.size(); i++) {
       Missing range = ranges.get(i);
-      if (range.promised()) {
+      if (range.isConfirmed()) {
         continue;
       }
       if (range.to() <= upTo) {
-        ranges.set(i, range.promisedAt(now));
+        ranges.set(i, range.asConfirmedAt(now));
         continue;
       }
-      someNotPromised = true;
+      hasUnconfirmedRange = true;
       if (range.from() <= upTo) {
-        ranges.set(i, range.part(upTo + 1, range.to()));
-        ranges.add(i, range.part(range.from(), upTo).promisedAt(now));
+        ranges.set(i, range.subRange(upTo + 1, range.to()));
+        ranges.add(i, range.subRange(range.from(), upTo).asConfirmedAt(now));
       }
       return; // all further ranges are higher
     }
   }
 
   /** Removes these numbers; returns whether any was contained. */
-  boolean take(long from, long to, Consumer<Missing> taken) {
+  boolean removeNumbers(long from, long to, Consumer<Missing> taken) {
     boolean any = false;
     for (int i = ranges.size() - 1; i >= 0 && ranges.get(i).to() >= from; i--) {
       Missing range = ranges.get(i);
@@ -71,22 +71,22 @@ final class MissingRanges {
       any = true;
       ranges.remove(i);
       if (to < range.to()) {
-        ranges.add(i, range.part(to + 1, range.to()));
+        ranges.add(i, range.subRange(to + 1, range.to()));
       }
       if (range.from() < from) {
-        ranges.add(i, range.part(range.from(), from - 1));
+        ranges.add(i, range.subRange(range.from(), from - 1));
       }
-      taken.accept(range.part(Math.max(from, range.from()), Math.min(to, range.to())));
+      taken.accept(range.subRange(Math.max(from, range.from()), Math.min(to, range.to())));
     }
     return any;
   }
 
   /** Adds a key with missing numbers between these two, both exclusive. */
-  void name(long after, long before, KeyNumbers key, Consumer<Missing> changed) {
+  void addKeyBetween(long after, long before, KeyNumbers key, Consumer<Missing> changed) {
     for (int i = 0; i < ranges.size(); i++) {
       Missing range = ranges.get(i);
       if (range.to() > after && range.from() < before) {
-        Missing named = range.named(key);
+        Missing named = range.withKey(key);
         ranges.set(i, named);
         if (named.keys().size() > range.keys().size()) {
           changed.accept(named);
@@ -96,13 +96,13 @@ final class MissingRanges {
   }
 
   /** Reports ranges that were confirmed by then, or are confirmed and beyond the limit. */
-  void due(long promisedBy, Consumer<Missing> report) {
-    int crowded = ranges.size() - max;
+  void reportOverdue(long promisedBy, Consumer<Missing> report) {
+    int crowded = ranges.size() - maxRanges;
     for (int i = 0; i < ranges.size(); i++) {
       Missing range = ranges.get(i);
       if (!range.reported()
-          && range.promised()
-          && (range.promisedAt() <= promisedBy || i < crowded)) {
+          && range.isConfirmed()
+          && (range.confirmedAtMillis() <= promisedBy || i < crowded)) {
         Missing reported = range.asReported();
         ranges.set(i, reported);
         report.accept(reported);
@@ -111,18 +111,18 @@ final class MissingRanges {
   }
 
   /** Removes and returns the ranges beyond the limit. */
-  List<Missing> takeCrowded() {
-    if (ranges.size() <= max) {
+  List<Missing> takeExcessRanges() {
+    if (ranges.size() <= maxRanges) {
       return List.of();
     }
-    List<Missing> lowest = ranges.subList(0, ranges.size() - max);
+    List<Missing> lowest = ranges.subList(0, ranges.size() - maxRanges);
     List<Missing> taken = List.copyOf(lowest);
     lowest.clear();
     return taken;
   }
 
   /** Whether there are unreported missing numbers. */
-  boolean suspects() {
+  boolean hasSuspectedRanges() {
     for (int i = 0; i < ranges.size(); i++) { // no stream: a key asks this at each arrival
       if (!ranges.get(i).reported()) {
         return true;

@@ -14,101 +14,101 @@ import java.util.function.Consumer;
 
 /** The chains with missing numbers, what to report about them, and the open gaps. Pure. */
 final class OpenGaps implements LaneTrack.Observer {
-  private static final Comparator<Gap> GAPS_FIRST =
+  private static final Comparator<Gap> REPORTED_THEN_OLDEST_FIRST =
       Comparator.comparing((Gap gap) -> gap.state() != State.GAP).thenComparing(Gap::since);
 
   private final String topic;
   private final String group;
-  private final Consumer<LaneTrack> toBeSaved;
+  private final Consumer<LaneTrack> queueForSave;
 
   /** Chains with unreported missing numbers. */
-  private final Set<LaneTrack> suspicious = new HashSet<>();
+  private final Set<LaneTrack> chainsWithSuspects = new HashSet<>();
 
   /** Chains with missing numbers, and some that had them. */
-  private final Set<LaneTrack> lacking = new LinkedHashSet<>();
+  private final Set<LaneTrack> chainsWithMissingNumbers = new LinkedHashSet<>();
 
-  private List<GapNews> unreported = new ArrayList<>();
-  private long changes;
+  private List<GapNews> pendingNews = new ArrayList<>();
+  private long changeCount;
 
-  OpenGaps(String topic, String group, Consumer<LaneTrack> toBeSaved) {
+  OpenGaps(String topic, String group, Consumer<LaneTrack> queueForSave) {
     this.topic = topic;
     this.group = group;
-    this.toBeSaved = toBeSaved;
+    this.queueForSave = queueForSave;
   }
 
   @Override
-  public void report(LaneTrack chain, Missing range, State state) {
-    Gap gap = gap(chain, range, state);
-    unreported.add(state == State.GAP ? new GapNews.Found(gap) : new GapNews.Changed(gap));
-    toBeSaved.accept(chain);
-    changes++;
+  public void onRangeReported(LaneTrack chain, Missing range, State state) {
+    Gap gap = toGap(chain, range, state);
+    pendingNews.add(state == State.GAP ? new GapNews.Found(gap) : new GapNews.Changed(gap));
+    queueForSave.accept(chain);
+    changeCount++;
   }
 
   @Override
-  public void named(LaneTrack chain, Missing range) {
+  public void onKeyAdded(LaneTrack chain, Missing range) {
     if (range.reported()) {
-      unreported.add(new GapNews.Changed(gap(chain, range, State.GAP)));
+      pendingNews.add(new GapNews.Changed(toGap(chain, range, State.GAP)));
     }
-    toBeSaved.accept(chain);
-    changes++;
+    queueForSave.accept(chain);
+    changeCount++;
   }
 
   @Override
-  public void suspects(LaneTrack chain) {
-    suspicious.add(chain);
-    lacking.add(chain);
-    changes++;
+  public void onSuspectsAdded(LaneTrack chain) {
+    chainsWithSuspects.add(chain);
+    chainsWithMissingNumbers.add(chain);
+    changeCount++;
   }
 
   @Override
-  public void suspectsLess(LaneTrack chain) {
-    changes++;
+  public void onSuspectsRemoved(LaneTrack chain) {
+    changeCount++;
   }
 
   @Override
-  public void unchecked(LaneTrack chain, long first, long last, long absent) {
-    unreported.add(new GapNews.Unchecked(name(chain), first, last, absent));
+  public void onUncheckedNumbers(LaneTrack chain, long first, long last, long absent) {
+    pendingNews.add(new GapNews.Unchecked(toChainId(chain), first, last, absent));
   }
 
   @Override
-  public void dropped(LaneTrack chain, Missing range) {
-    unreported.add(new GapNews.Dropped(gap(chain, range), false));
-    changes++;
+  public void onRangeDropped(LaneTrack chain, Missing range) {
+    pendingNews.add(new GapNews.Dropped(toGap(chain, range), false));
+    changeCount++;
   }
 
   /** A chain has left the memory; {@code stored} if the gap store has it. */
-  void evicted(LaneTrack chain, boolean stored) {
+  void onChainEvicted(LaneTrack chain, boolean stored) {
     chain
-        .missing()
-        .forEach(range -> unreported.add(new GapNews.Dropped(gap(chain, range), stored)));
-    suspicious.remove(chain);
-    changes += lacking.remove(chain) ? 1 : 0;
+        .missingRanges()
+        .forEach(range -> pendingNews.add(new GapNews.Dropped(toGap(chain, range), stored)));
+    chainsWithSuspects.remove(chain);
+    changeCount += chainsWithMissingNumbers.remove(chain) ? 1 : 0;
   }
 
   /** A chain without a known past continues with this number. */
-  void forgotten(LaneTrack chain, long number) {
-    unreported.add(new GapNews.Forgotten(name(chain), number));
+  void reportForgottenChain(LaneTrack chain, long number) {
+    pendingNews.add(new GapNews.Forgotten(toChainId(chain), number));
   }
 
   /** Adds a gap that does not belong to a chain. */
   void report(Gap gap) {
-    unreported.add(new GapNews.Found(gap));
+    pendingNews.add(new GapNews.Found(gap));
   }
 
   /** Checks for confirmed numbers that are overdue. */
   void reportOverdue(long promisedBy) {
-    if (!suspicious.isEmpty()) {
-      suspicious.removeIf(chain -> !chain.due(promisedBy));
+    if (!chainsWithSuspects.isEmpty()) {
+      chainsWithSuspects.removeIf(chain -> !chain.reportOverdue(promisedBy));
     }
   }
 
   /** Voids confirmed numbers that are missing and were not reported. */
-  void giveUpSuspects() {
-    for (LaneTrack chain : suspicious) {
-      for (Missing range : chain.missing()) {
-        if (range.promised() && !range.reported()) {
-          chain.explain(range.from(), range.to(), State.VOIDED);
-          toBeSaved.accept(chain);
+  void voidSuspectedRanges() {
+    for (LaneTrack chain : chainsWithSuspects) {
+      for (Missing range : chain.missingRanges()) {
+        if (range.isConfirmed() && !range.reported()) {
+          chain.closeMissingRange(range.from(), range.to(), State.VOIDED);
+          queueForSave.accept(chain);
         }
       }
     }
@@ -116,54 +116,54 @@ final class OpenGaps implements LaneTrack.Observer {
 
   /** Returns what to report, each once. */
   List<GapNews> takeNews() {
-    if (unreported.isEmpty()) {
+    if (pendingNews.isEmpty()) {
       return List.of();
     }
-    List<GapNews> taken = List.copyOf(unreported);
-    unreported = new ArrayList<>();
+    List<GapNews> taken = List.copyOf(pendingNews);
+    pendingNews = new ArrayList<>();
     return taken;
   }
 
-  Gap.Chain name(LaneTrack chain) {
+  Gap.Chain toChainId(LaneTrack chain) {
     return new Gap.Chain(topic, group, chain.source, chain.epoch, chain.lane);
   }
 
-  private Gap gap(LaneTrack chain, Missing range) {
-    return gap(chain, range, range.reported() ? State.GAP : State.SUSPECT);
+  private Gap toGap(LaneTrack chain, Missing range) {
+    return toGap(chain, range, range.reported() ? State.GAP : State.SUSPECT);
   }
 
-  private Gap gap(LaneTrack chain, Missing range, State state) {
+  private Gap toGap(LaneTrack chain, Missing range, State state) {
     return new Gap(
-        name(chain),
+        toChainId(chain),
         range.from(),
         range.to(),
         range.keys(),
-        Instant.ofEpochMilli(range.since()),
+        Instant.ofEpochMilli(range.sinceMillis()),
         state);
   }
 
   /** A counter that changes whenever the open gaps may have changed. */
-  long changes() {
-    return changes;
+  long changeCount() {
+    return changeCount;
   }
 
   /** The missing numbers now: reported before suspected ones, the oldest first. */
   List<Gap> all() {
-    lacking.removeIf(chain -> !chain.misses());
+    chainsWithMissingNumbers.removeIf(chain -> !chain.hasMissingNumbers());
     List<Gap> open = new ArrayList<>();
-    for (LaneTrack chain : lacking) {
-      for (Missing range : chain.missing()) {
-        open.add(gap(chain, range));
+    for (LaneTrack chain : chainsWithMissingNumbers) {
+      for (Missing range : chain.missingRanges()) {
+        open.add(toGap(chain, range));
       }
     }
-    open.sort(GAPS_FIRST);
+    open.sort(REPORTED_THEN_OLDEST_FIRST);
     return open;
   }
 
-  void forget(Set<Integer> lanes) {
-    suspicious.removeIf(chain -> lanes.contains(chain.lane));
-    if (lacking.removeIf(chain -> lanes.contains(chain.lane))) {
-      changes++;
+  void forgetLanes(Set<Integer> lanes) {
+    chainsWithSuspects.removeIf(chain -> lanes.contains(chain.lane));
+    if (chainsWithMissingNumbers.removeIf(chain -> lanes.contains(chain.lane))) {
+      changeCount++;
     }
   }
 }

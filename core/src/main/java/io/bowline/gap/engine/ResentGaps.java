@@ -23,27 +23,27 @@ import java.util.Optional;
  */
 public final class ResentGaps {
   /** Precedes the name of the group, to form the name under which resends are stored. */
-  private static final String PREFIX = "bowline-resent:";
+  private static final String GROUP_PREFIX = "bowline-resent:";
 
-  private final Map<Integer, List<ChainState>> lanes;
+  private final Map<Integer, List<ChainState>> chainsByLane;
 
-  private ResentGaps(Map<Integer, List<ChainState>> lanes) {
-    this.lanes = lanes;
+  private ResentGaps(Map<Integer, List<ChainState>> chainsByLane) {
+    this.chainsByLane = chainsByLane;
   }
 
   public static ResentGaps read(GapStore store, String topic, String group) {
-    return new ResentGaps(store.read(topic, PREFIX + group));
+    return new ResentGaps(store.read(topic, GROUP_PREFIX + group));
   }
 
   /** When all messages of this gap were last sent again; empty if they were not. */
-  public Optional<Instant> of(Gap gap) {
-    return ranges(lanes.getOrDefault(gap.lane(), List.of()), gap).stream()
+  public Optional<Instant> lastResentAt(Gap gap) {
+    return resentRangesOfChain(chainsByLane.getOrDefault(gap.lane(), List.of()), gap).stream()
         .filter(range -> range.from() <= gap.from() && gap.to() <= range.to())
         .map(range -> Instant.ofEpochMilli(range.since()))
         .max(Comparator.naturalOrder());
   }
 
-  private static List<Absent> ranges(List<ChainState> chains, Gap of) {
+  private static List<Absent> resentRangesOfChain(List<ChainState> chains, Gap of) {
     return chains.stream()
         .filter(chain -> chain.epoch() == of.epoch() && chain.source().equals(of.source()))
         .flatMap(chain -> chain.missing().stream())
@@ -55,11 +55,12 @@ public final class ResentGaps {
    *
    * @return false if somebody else has recorded one in its lane at the same moment
    */
-  public static boolean record(GapStore store, Gap gap, Instant now) {
-    Claim claim = store.claim(new GroupLane(gap.topic(), PREFIX + gap.group(), gap.lane()));
-    List<Absent> all = new ArrayList<>(ranges(claim.chains(), gap));
+  public static boolean tryRecordResend(GapStore store, Gap gap, Instant now) {
+    Claim claim = store.claim(new GroupLane(gap.topic(), GROUP_PREFIX + gap.group(), gap.lane()));
+    List<Absent> all = new ArrayList<>(resentRangesOfChain(claim.chains(), gap));
     all.add(new Absent(gap.from(), gap.to(), now.toEpochMilli(), true, true, List.of()));
-    List<Absent> kept = all.subList(Math.max(0, all.size() - MissingRanges.MAX), all.size());
+    List<Absent> kept =
+        all.subList(Math.max(0, all.size() - MissingRanges.DEFAULT_MAX_RANGES), all.size());
     ChainState state =
         new ChainState(
             gap.source(),

@@ -15,5 +15,5 @@ public interface SavedChains {
   @Nullable ChainState load(Gap.Chain chain);
 
   /** Notes that a lane has one more chain. */
-  void added(int lane);
+  void onChainAdded(int lane);
 }

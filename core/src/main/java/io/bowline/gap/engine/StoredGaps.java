@@ -26,15 +26,15 @@ import java.util.function.Predicate;
  */
 public final class StoredGaps {
   /** Precedes the name of the group, to form the name under which dismissals are stored. */
-  private static final String PREFIX = "bowline-dismissed:";
+  private static final String GROUP_PREFIX = "bowline-dismissed:";
 
   /** How often a save is tried while others dismiss gaps of the same lane. */
-  private static final int TRIES = 5;
+  private static final int MAX_SAVE_ATTEMPTS = 5;
 
   private StoredGaps() {}
 
   /** Reads the open gaps of a group: reported ones before suspected ones, the oldest first. */
-  public static List<Gap> open(GapStore store, String topic, String group) {
+  public static List<Gap> readOpenGaps(GapStore store, String topic, String group) {
     List<Gap> open = new ArrayList<>();
     store
         .read(topic, group)
@@ -42,31 +42,31 @@ public final class StoredGaps {
             (lane, chains) -> {
               for (ChainState saved : chains) {
                 Gap.Chain chain = new Gap.Chain(topic, group, saved.source(), saved.epoch(), lane);
-                saved.missing().forEach(absent -> open.add(gap(chain, absent)));
+                saved.missing().forEach(absent -> open.add(toGap(chain, absent)));
               }
             });
-    open.removeIf(dismissed(store, topic, group));
+    open.removeIf(readDismissals(store, topic, group));
     open.addAll(store.losses(topic, group));
     open.sort(
         Comparator.comparing((Gap gap) -> gap.state() != State.GAP).thenComparing(Gap::since));
     return open;
   }
 
-  private static Gap gap(Gap.Chain chain, Absent absent) {
+  private static Gap toGap(Gap.Chain chain, Absent absent) {
     Instant since = Instant.ofEpochMilli(absent.since());
     State state = absent.told() ? State.GAP : State.SUSPECT;
     return new Gap(chain, absent.from(), absent.to(), absent.keys(), since, state);
   }
 
   /** Reads the dismissals of a group; the result tests whether they cover a numbered gap. */
-  public static Predicate<Gap> dismissed(GapStore store, String topic, String group) {
-    Map<Integer, List<ChainState>> lanes = store.read(topic, PREFIX + group);
+  public static Predicate<Gap> readDismissals(GapStore store, String topic, String group) {
+    Map<Integer, List<ChainState>> lanes = store.read(topic, GROUP_PREFIX + group);
     return gap ->
-        ranges(lanes.getOrDefault(gap.lane(), List.of()), gap).stream()
+        dismissedRangesOfChain(lanes.getOrDefault(gap.lane(), List.of()), gap).stream()
             .anyMatch(range -> range.from() <= gap.from() && gap.to() <= range.to());
   }
 
-  private static List<Range> ranges(List<ChainState> chains, Gap of) {
+  private static List<Range> dismissedRangesOfChain(List<ChainState> chains, Gap of) {
     return chains.stream()
         .filter(chain -> chain.epoch() == of.epoch() && chain.source().equals(of.source()))
         .flatMap(chain -> chain.explained().stream())
@@ -80,32 +80,34 @@ public final class StoredGaps {
           new Gap(gap.chain(), gap.from(), gap.to(), List.of(), gap.since(), State.DISMISSED));
     }
     List<Gap> open =
-        open(store, gap.topic(), gap.group()).stream()
+        readOpenGaps(store, gap.topic(), gap.group()).stream()
             .filter(one -> one.state() == State.GAP && one.chain().equals(gap.chain()))
             .filter(one -> gap.from() <= one.from() && one.to() <= gap.to())
             .toList();
     if (open.isEmpty()) {
       return false;
     }
-    for (int tried = 0; tried < TRIES; tried++) {
-      Claim claim = store.claim(new GroupLane(gap.topic(), PREFIX + gap.group(), gap.lane()));
-      if (store.save(claim, List.of(state(gap, ranges(claim.chains(), gap), open)))) {
+    for (int tried = 0; tried < MAX_SAVE_ATTEMPTS; tried++) {
+      Claim claim = store.claim(new GroupLane(gap.topic(), GROUP_PREFIX + gap.group(), gap.lane()));
+      if (store.save(
+          claim,
+          List.of(toDismissalState(gap, dismissedRangesOfChain(claim.chains(), gap), open)))) {
         return true;
       }
     }
     throw new IllegalStateException(
         "Dismissing %s: others dismissed gaps of its lane %d times meanwhile. Try again"
-            .formatted(gap, TRIES));
+            .formatted(gap, MAX_SAVE_ATTEMPTS));
   }
 
   /**
    * Builds the state with the dismissed ranges of a chain. Earlier ranges are dropped first to make
    * room, so that the new ones are kept even if they are the lowest.
    */
-  private static ChainState state(Gap chain, List<Range> earlier, List<Gap> added) {
+  private static ChainState toDismissalState(Gap chain, List<Range> earlier, List<Gap> added) {
     NumberSet numbers = new NumberSet();
     earlier.stream()
-        .skip(Math.max(0, earlier.size() + added.size() - Done.MAX_SPANS))
+        .skip(Math.max(0, earlier.size() + added.size() - Done.MAX_RANGES))
         .forEach(range -> numbers.add(range.from(), range.to()));
     added.forEach(gap -> numbers.add(gap.from(), gap.to()));
     return new ChainState(

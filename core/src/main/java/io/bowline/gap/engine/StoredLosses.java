@@ -22,54 +22,54 @@ import java.util.List;
  */
 public final class StoredLosses {
   /** Precedes the name of the group, to form the name under which losses are stored. */
-  private static final String PREFIX = "bowline-losses:";
+  private static final String GROUP_PREFIX = "bowline-losses:";
 
   /** How often a save is tried while other members save losses of the same lane. */
-  private static final int TRIES = 5;
+  private static final int MAX_SAVE_ATTEMPTS = 5;
 
   private StoredLosses() {}
 
   public static List<Gap> read(GapStore store, String topic, String group) {
     List<Gap> open = new ArrayList<>();
     store
-        .read(topic, PREFIX + group)
+        .read(topic, GROUP_PREFIX + group)
         .forEach(
             (lane, chains) -> {
               for (ChainState saved : chains) {
                 Gap.Chain chain = new Gap.Chain(topic, group, saved.source(), saved.epoch(), lane);
-                saved.missing().forEach(absent -> open.add(gap(chain, absent)));
+                saved.missing().forEach(absent -> open.add(toGap(chain, absent)));
               }
             });
     open.sort(Comparator.comparing(Gap::since).thenComparingInt(Gap::lane));
     return open;
   }
 
-  private static Gap gap(Gap.Chain chain, Absent absent) {
+  private static Gap toGap(Gap.Chain chain, Absent absent) {
     Instant since = Instant.ofEpochMilli(absent.since());
     return new Gap(chain, absent.from(), absent.to(), List.of(), since, State.GAP);
   }
 
   public static boolean save(GapStore store, Gap loss) {
-    GroupLane lane = new GroupLane(loss.topic(), PREFIX + loss.group(), loss.lane());
-    for (int tried = 0; tried < TRIES; tried++) {
+    GroupLane lane = new GroupLane(loss.topic(), GROUP_PREFIX + loss.group(), loss.lane());
+    for (int tried = 0; tried < MAX_SAVE_ATTEMPTS; tried++) {
       Claim claim = store.claim(lane);
-      if (!isNews(loss, claim.chains())) {
+      if (!wouldChangeSavedState(loss, claim.chains())) {
         return false;
       }
-      if (store.save(claim, List.of(state(loss)))) {
+      if (store.save(claim, List.of(toChainState(loss)))) {
         return true;
       }
     }
     throw new IllegalStateException(
         "Saving %s: other members claimed its lane %d times meanwhile. Try again"
-            .formatted(loss, TRIES));
+            .formatted(loss, MAX_SAVE_ATTEMPTS));
   }
 
   /**
    * Whether saving the loss would change the store. A loss that has grown counts as new, also if it
    * was dismissed.
    */
-  private static boolean isNews(Gap loss, List<ChainState> chains) {
+  private static boolean wouldChangeSavedState(Gap loss, List<ChainState> chains) {
     boolean open = loss.state() == State.GAP;
     for (ChainState saved : chains) {
       if (saved.epoch() == loss.epoch() && saved.source().equals(loss.source())) {
@@ -80,7 +80,7 @@ public final class StoredLosses {
     return open;
   }
 
-  private static ChainState state(Gap loss) {
+  private static ChainState toChainState(Gap loss) {
     Absent absent =
         new Absent(loss.from(), loss.to(), loss.since().toEpochMilli(), true, true, List.of());
     return new ChainState(

@@ -20,29 +20,30 @@ import java.util.function.Predicate;
  */
 final class WatermarkDeadlines {
   /** A chain is silent after this many announced intervals. */
-  static final int PATIENCE = 2;
+  static final int INTERVALS_UNTIL_SILENT = 2;
 
-  private final Map<LaneTrack, Long> expectedWithin = new HashMap<>();
+  private final Map<LaneTrack, Long> intervalMillisByChain = new HashMap<>();
 
   /** Handles a watermark; {@code last} if none follows. */
-  void marked(LaneTrack chain, long withinMillis, boolean last) {
+  void onWatermarkArrived(LaneTrack chain, long withinMillis, boolean last) {
     if (last) {
-      expectedWithin.remove(chain);
+      intervalMillisByChain.remove(chain);
     } else {
-      expectedWithin.put(chain, withinMillis);
+      intervalMillisByChain.put(chain, withinMillis);
     }
   }
 
   /** Returns the chains of these lanes that are overdue. */
-  List<Silence> due(long now, IntPredicate lanes, Function<LaneTrack, Chain> name) {
+  List<Silence> takeOverdue(long now, IntPredicate lanes, Function<LaneTrack, Chain> name) {
     List<Silence> due = new ArrayList<>();
-    Iterator<Map.Entry<LaneTrack, Long>> all = expectedWithin.entrySet().iterator();
+    Iterator<Map.Entry<LaneTrack, Long>> all = intervalMillisByChain.entrySet().iterator();
     while (all.hasNext()) {
       Map.Entry<LaneTrack, Long> one = all.next();
       LaneTrack chain = one.getKey();
       long within = one.getValue();
-      if ((now - chain.lastSeen) / PATIENCE >= within && lanes.test(chain.lane)) {
-        Instant heard = Instant.ofEpochMilli(chain.lastSeen);
+      if ((now - chain.lastArrivalMillis) / INTERVALS_UNTIL_SILENT >= within
+          && lanes.test(chain.lane)) {
+        Instant heard = Instant.ofEpochMilli(chain.lastArrivalMillis);
         due.add(new Silence(name.apply(chain), heard, Duration.ofMillis(within)));
         all.remove();
       }
@@ -51,10 +52,10 @@ final class WatermarkDeadlines {
   }
 
   void remove(LaneTrack chain) {
-    expectedWithin.remove(chain);
+    intervalMillisByChain.remove(chain);
   }
 
   void removeIf(Predicate<LaneTrack> gone) {
-    expectedWithin.keySet().removeIf(gone);
+    intervalMillisByChain.keySet().removeIf(gone);
   }
 }

@@ -7,12 +7,12 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /** The wall clock, the steady clock, and how to wait for some nanoseconds. */
-public record IdClocks(Clock clock, LongSupplier nanos, LongConsumer pause) {
+public record IdClocks(Clock clock, LongSupplier nanoClock, LongConsumer sleepNanos) {
   public static IdClocks of(Clock clock) {
     return new IdClocks(clock, System::nanoTime, LockSupport::parkNanos);
   }
 
-  public long millis() {
+  public long millisSinceIdEpoch() {
     return clock.millis() - SnowflakeBits.EPOCH_MILLIS;
   }
 }

@@ -26,13 +26,14 @@ import org.slf4j.LoggerFactory;
 public final class LeasedWorker implements Worker {
   private static final Logger log = LoggerFactory.getLogger(LeasedWorker.class);
 
-  private static final Duration LONGEST_CLOSE = Duration.ofSeconds(5);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
   private final WorkerLeases store;
   private final Settings settings;
-  private final BlockingQueue<Boolean> wake = new ArrayBlockingQueue<>(1);
+  private final BlockingQueue<Boolean> wakeSignal = new ArrayBlockingQueue<>(1);
   private final CountDownLatch closing = new CountDownLatch(1);
-  private final Thread keeper = Threads.daemon("bowline-worker-lease", this::keep);
+  private final Thread renewalThread =
+      Threads.newDaemon("bowline-worker-lease", this::renewUntilClosed);
 
   /**
    * The current lease. Like the next field, it is used by the renewing thread, and by {@link #open}
@@ -40,23 +41,24 @@ public final class LeasedWorker implements Worker {
    */
   private @Nullable WorkerLease lease;
 
-  private long floor;
+  private long floorTick;
 
-  private volatile @Nullable WorkerHold hold;
-  private volatile Trouble trouble = new Trouble("none was taken yet", null);
-  private volatile long last;
+  private volatile @Nullable WorkerHold currentHold;
+  private volatile Trouble lastProblem = new Trouble("none was taken yet", null);
+  private volatile long lastUsedTick;
 
   /** The reason why there is no worker id, or why it was not renewed. */
-  private record Trouble(String why, @Nullable Throwable cause) {}
+  private record Trouble(String reason, @Nullable Throwable cause) {}
 
-  public record Settings(WorkerRange range, Duration length, Duration coolDown, IdClocks time) {
+  public record Settings(
+      WorkerRange range, Duration leaseDuration, Duration coolDown, IdClocks clocks) {
     LeaseTerms terms(long from, long upTo) {
-      return new LeaseTerms(length, coolDown, from, upTo);
+      return new LeaseTerms(leaseDuration, coolDown, from, upTo);
     }
 
-    LeaseTerms fromNow() {
-      long now = time.clock().millis();
-      return terms(now, now + length.toMillis());
+    LeaseTerms termsFromNow() {
+      long now = clocks.clock().millis();
+      return terms(now, now + leaseDuration.toMillis());
     }
   }
 
@@ -67,69 +69,71 @@ public final class LeasedWorker implements Worker {
 
   /** Leases a worker id, and renews it from then on. */
   public void open() {
-    step();
+    renewOrAcquireLease();
     var held = hold();
-    keeper.start();
-    log.debug("Worker id {} is renewed from now on", held.worker());
+    renewalThread.start();
+    log.debug("Worker id {} is renewed from now on", held.workerId());
   }
 
   @Override
   public WorkerHold hold() {
-    WorkerHold held = hold;
+    WorkerHold held = currentHold;
     if (held != null) {
       return held;
     }
-    Trouble seen = trouble;
+    Trouble seen = lastProblem;
     throw new IdsUnavailable(
         "Generating a Snowflake id: no worker id from "
             + settings.range.first()
             + " to "
             + settings.range.last()
             + " is held, since "
-            + seen.why
+            + seen.reason
             + ". After the cause is fixed, a worker id is taken automatically within "
-            + LeaseMargin.retryAfter(settings.length),
+            + LeaseMargin.retryAfter(settings.leaseDuration),
         seen.cause);
   }
 
   @Override
-  public boolean lasts(WorkerHold held) {
-    return settings.time.nanos().getAsLong() - held.endNanos() < 0;
+  public boolean isStillLeased(WorkerHold held) {
+    return settings.clocks.nanoClock().getAsLong() - held.endNanos() < 0;
   }
 
   @Override
-  public void hurry() {
-    wake.offer(true);
+  public void requestRenewal() {
+    wakeSignal.offer(true);
   }
 
   @Override
   public void close(long lastTick) {
-    last = lastTick;
+    lastUsedTick = lastTick;
     closing.countDown();
-    hurry();
-    Threads.join(keeper, LONGEST_CLOSE);
+    requestRenewal();
+    Threads.join(renewalThread, CLOSE_TIMEOUT);
   }
 
-  private void keep() {
+  private void renewUntilClosed() {
     boolean well = true;
-    while (!rest(well)) {
-      well = step();
+    while (!awaitNextRenewalOrClose(well)) {
+      well = renewOrAcquireLease();
     }
-    hold = null;
-    giveBack();
+    currentHold = null;
+    releaseLease();
   }
 
   /**
    * Waits until the next step; returns true when closed. Callers cannot shorten the wait after a
    * failure.
    */
-  private boolean rest(boolean well) {
+  private boolean awaitNextRenewalOrClose(boolean lastSucceeded) {
     long nanos =
-        (well ? LeaseMargin.renewAfter(settings.length) : LeaseMargin.retryAfter(settings.length))
+        (lastSucceeded
+                ? LeaseMargin.renewAfter(settings.leaseDuration)
+                : LeaseMargin.retryAfter(settings.leaseDuration))
             .toNanos();
     try {
-      if (well) {
-        wake.poll(nanos, TimeUnit.NANOSECONDS);
+      if (lastSucceeded) {
+        wakeSignal.poll(nanos, TimeUnit.NANOSECONDS);
       } else {
         closing.await(nanos, TimeUnit.NANOSECONDS);
       }
@@ -140,78 +144,79 @@ public final class LeasedWorker implements Worker {
   }
 
   /** Renews the lease, or takes another one; returns false if there is none now. */
-  public boolean step() {
+  public boolean renewOrAcquireLease() {
     WorkerLease held = lease;
     try {
-      if (held != null && renewed(held)) {
+      if (held != null && tryRenewLease(held)) {
         return true;
       }
       if (held != null) {
         lease = null;
-        hold = null;
+        currentHold = null;
         log.warn(
             "Worker id {} was lost by {}: its lease expired before it was renewed, or the store"
                 + " lost it. Taking another one",
             held.worker(),
             held.owner());
       }
-      return taken();
+      return tryAcquireLease();
     } catch (RuntimeException | Error failure) {
-      failed(failure);
+      onStoreFailure(failure);
       return false;
     }
   }
 
-  private boolean renewed(WorkerLease held) {
+  private boolean tryRenewLease(WorkerLease held) {
     long end = endIfGrantedNow();
-    LeaseTerms terms = settings.fromNow();
+    LeaseTerms terms = settings.termsFromNow();
     if (!store.renew(held, terms)) {
       return false;
     }
-    holds(held, terms, end);
+    publishHold(held, terms, end);
     return true;
   }
 
-  private boolean taken() {
+  private boolean tryAcquireLease() {
     long end = endIfGrantedNow();
-    LeaseTerms terms = settings.fromNow();
+    LeaseTerms terms = settings.termsFromNow();
     Optional<WorkerLease> got = store.take(settings.range, UUID.randomUUID().toString(), terms);
     if (got.isEmpty()) {
-      trouble(
+      recordProblem(
           "all are in use, reserved after their lease, or were used by a clock that is ahead",
           null);
       return false;
     }
     WorkerLease taken = got.get();
     lease = taken;
-    floor = SnowflakeBits.before(terms.from() - SnowflakeBits.EPOCH_MILLIS);
-    holds(taken, terms, end);
+    floorTick = SnowflakeBits.lastTickBefore(terms.from() - SnowflakeBits.EPOCH_MILLIS);
+    publishHold(taken, terms, end);
     log.info("Worker id {} is held by {}", taken.worker(), taken.owner());
     return true;
   }
 
   private long endIfGrantedNow() {
-    return settings.time.nanos().getAsLong() + LeaseMargin.usableNanos(settings.length);
+    return settings.clocks.nanoClock().getAsLong()
+        + LeaseMargin.usableNanos(settings.leaseDuration);
   }
 
-  private void holds(WorkerLease held, LeaseTerms terms, long end) {
+  private void publishHold(WorkerLease held, LeaseTerms terms, long end) {
     long upTo = terms.upTo() - SnowflakeBits.EPOCH_MILLIS;
-    hold = new WorkerHold(held.worker(), floor, upTo, end);
-    trouble = new Trouble("", null);
+    currentHold = new WorkerHold(held.worker(), floorTick, upTo, end);
+    lastProblem = new Trouble("", null);
   }
 
-  private void failed(Throwable failure) {
-    WorkerHold held = hold;
-    if (held != null && !lasts(held)) {
-      hold = null;
+  private void onStoreFailure(Throwable failure) {
+    WorkerHold held = currentHold;
+    if (held != null && !isStillLeased(held)) {
+      currentHold = null;
     }
-    trouble("the store of the leases failed: " + failure.getMessage(), failure);
+    recordProblem("the store of the leases failed: " + failure.getMessage(), failure);
   }
 
   /** Logs a problem once, until a lease is taken or renewed again. */
-  private void trouble(String why, @Nullable Throwable failure) {
-    boolean first = trouble.why.isEmpty();
-    trouble = new Trouble(why, failure);
+  private void recordProblem(String why, @Nullable Throwable failure) {
+    boolean first = lastProblem.reason.isEmpty();
+    lastProblem = new Trouble(why, failure);
     if (first) {
       log.warn(
           "No worker id from {} to {} could be taken or renewed, because {}. Retrying; ids are"
@@ -222,12 +227,13 @@ public final class LeasedWorker implements Worker {
     }
   }
 
-  public void giveBack() {
+  public void releaseLease() {
     WorkerLease held = lease;
     if (held == null) {
       return;
     }
-    long used = SnowflakeBits.millis(Math.max(last, floor)) + SnowflakeBits.EPOCH_MILLIS;
+    long used =
+        SnowflakeBits.millisOfTick(Math.max(lastUsedTick, floorTick)) + SnowflakeBits.EPOCH_MILLIS;
     try {
       store.giveBack(held, settings.terms(used, used));
       log.info("Worker id {} was released", held.worker());

@@ -9,16 +9,16 @@ public final class SnowflakeBits {
   /** 2015-01-01T00:00:00Z, from which ids count their time. */
   public static final long EPOCH_MILLIS = 1_420_070_400_000L;
 
-  public static final int WORKERS = 1 << 10;
+  public static final int WORKER_ID_COUNT = 1 << 10;
 
   /** The first millisecond whose ids would not fit into 63 bits. */
   public static final long END_MILLIS = 1L << 41;
 
   /** The tick before the first one. */
-  public static final long NONE = -1;
+  public static final long NO_TICK = -1;
 
-  /** The result of {@link #after} if the clock must advance first. */
-  public static final long WAIT = -2;
+  /** The result of {@link #nextTick} if the clock must advance first. */
+  public static final long WAIT_FOR_CLOCK = -2;
 
   private static final int COUNT_BITS = 12;
   private static final int COUNT_MASK = (1 << COUNT_BITS) - 1;
@@ -27,7 +27,7 @@ public final class SnowflakeBits {
   private SnowflakeBits() {}
 
   /** The id of a worker at a tick. */
-  public static long id(long tick, int worker) {
+  public static long composeId(long tick, int worker) {
     long millis = tick >>> COUNT_BITS;
     return (millis << (WORKER_BITS + COUNT_BITS))
         | ((long) worker << COUNT_BITS)
@@ -40,30 +40,30 @@ public final class SnowflakeBits {
   }
 
   public static int workerOf(long id) {
-    return (int) (id >>> COUNT_BITS) & (WORKERS - 1);
+    return (int) (id >>> COUNT_BITS) & (WORKER_ID_COUNT - 1);
   }
 
-  /** The millisecond of a tick; -1 for {@link #NONE}. */
-  static long millis(long tick) {
+  /** The millisecond of a tick; -1 for {@link #NO_TICK}. */
+  static long millisOfTick(long tick) {
     return tick >> COUNT_BITS;
   }
 
   /** The last tick before a millisecond. */
-  static long before(long millis) {
+  static long lastTickBefore(long millis) {
     return (millis << COUNT_BITS) - 1;
   }
 
-  /** The tick after the last one at this time: always a higher one, or {@link #WAIT}. */
-  public static long after(long last, long now) {
-    long lastMillis = millis(last);
+  /** The tick after the last one at this time: always a higher one, or {@link #WAIT_FOR_CLOCK}. */
+  public static long nextTick(long last, long now) {
+    long lastMillis = millisOfTick(last);
     if (now > lastMillis) {
       return now << COUNT_BITS;
     }
-    return now == lastMillis && (last & COUNT_MASK) != COUNT_MASK ? last + 1 : WAIT;
+    return now == lastMillis && (last & COUNT_MASK) != COUNT_MASK ? last + 1 : WAIT_FOR_CLOCK;
   }
 
   /** The number of milliseconds until there is a tick after the last one. */
-  public static long behind(long last, long now) {
-    return millis(last + 1) - now;
+  public static long millisUntilNextTick(long last, long now) {
+    return millisOfTick(last + 1) - now;
   }
 }

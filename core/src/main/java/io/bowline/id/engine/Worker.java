@@ -7,17 +7,17 @@ import io.bowline.id.IdsUnavailable;
 public interface Worker {
 
   /**
-   * The current worker id, to use while it {@linkplain #lasts lasts}.
+   * The current worker id, to use while it {@linkplain #isStillLeased lasts}.
    *
    * @throws IdsUnavailable if there is none
    */
   WorkerHold hold();
 
   /** Whether the worker id is still leased; call this after reading the clock. */
-  boolean lasts(WorkerHold hold);
+  boolean isStillLeased(WorkerHold hold);
 
   /** Reports a problem with the last worker id: another one is needed as soon as possible. */
-  void hurry();
+  void requestRenewal();
 
   /** Releases the worker id. No ids were generated after this tick. */
   void close(long last);
@@ -25,16 +25,16 @@ public interface Worker {
   /** A fixed worker id without a lease. */
   record ByHand(WorkerHold hold) implements Worker {
     public ByHand(int worker) {
-      this(new WorkerHold(worker, SnowflakeBits.NONE, SnowflakeBits.END_MILLIS - 1, 0));
+      this(new WorkerHold(worker, SnowflakeBits.NO_TICK, SnowflakeBits.END_MILLIS - 1, 0));
     }
 
     @Override
-    public boolean lasts(WorkerHold hold) {
+    public boolean isStillLeased(WorkerHold hold) {
       return true;
     }
 
     @Override
-    public void hurry() {}
+    public void requestRenewal() {}
 
     @Override
     public void close(long last) {}

@@ -6,7 +6,7 @@ import io.bowline.message.Received;
 
 /** Passes bodies unchanged, both ways. */
 public final class BytesCodec implements Codec<byte[]> {
-  public static final BytesCodec AS_THEY_ARE = new BytesCodec();
+  public static final BytesCodec INSTANCE = new BytesCodec();
 
   private BytesCodec() {}
 

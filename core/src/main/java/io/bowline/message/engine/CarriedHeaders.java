@@ -11,7 +11,7 @@ import java.util.Map;
 
 /** Renames the headers of a received message so that they can be sent again. */
 public final class CarriedHeaders {
-  private static final String UNNAMED = "bowline-unnamed";
+  private static final String EMPTY_NAME_REPLACEMENT = "bowline-unnamed";
 
   private CarriedHeaders() {}
 
@@ -21,15 +21,15 @@ public final class CarriedHeaders {
    */
   public static Map<String, String> of(Map<String, String> headers) {
     Map<String, String> carried = new LinkedHashMap<>();
-    headers.forEach((name, value) -> carried.put(name(name), value));
+    headers.forEach((name, value) -> carried.put(toSendableName(name), value));
     return carried;
   }
 
-  public static String name(String name) {
+  public static String toSendableName(String name) {
     boolean plain = !name.isEmpty() && name.chars().allMatch(c -> c > ' ' && c < 127);
     String encoded = plain ? name : URLEncoder.encode(name, UTF_8).replace("+", "%20");
     if (encoded.isEmpty()) {
-      return UNNAMED;
+      return EMPTY_NAME_REPLACEMENT;
     }
     return encoded.length() <= Message.MAX_HEADER_NAME
         ? encoded

@@ -23,34 +23,36 @@ public record CloudEventId(Received message, String prefix) {
   private static final List<String> PREFIXES =
       List.of("ce_", "ce-", "cloudEvents_", "cloudEvents:");
 
-  private static final List<String> REQUIRED = List.of("specversion", "id", "source");
+  private static final List<String> REQUIRED_ATTRIBUTES = List.of("specversion", "id", "source");
 
   /**
    * The identity of the CloudEvent in a message. Empty unless the message is another client's
    * event, is the replayed dead letter of one, or has the event's id as its own.
    */
   public static Optional<CloudEventId> of(Received message) {
-    if (message.headers().size() < REQUIRED.size()) {
+    if (message.headers().size() < REQUIRED_ATTRIBUTES.size()) {
       return Optional.empty();
     }
     return PREFIXES.stream()
         .map(prefix -> new CloudEventId(message, prefix))
-        .filter(event -> REQUIRED.stream().noneMatch(name -> event.attribute(name).isBlank()))
+        .filter(
+            event ->
+                REQUIRED_ATTRIBUTES.stream().noneMatch(name -> event.readAttribute(name).isBlank()))
         .findFirst()
-        .filter(event -> isForeign(message) || event.isMessageId());
+        .filter(event -> isFromOtherClient(message) || event.matchesMessageId());
   }
 
   /**
    * Whether the message id is the event's id, or its source and id. A sender that uses Bowline
    * states in this way that the message is the event. A source is a URI, so it has no space.
    */
-  private boolean isMessageId() {
-    String id = attribute("id");
-    return message.id().equals(id) || message.id().equals(attribute("source") + " " + id);
+  private boolean matchesMessageId() {
+    String id = readAttribute("id");
+    return message.id().equals(id) || message.id().equals(readAttribute("source") + " " + id);
   }
 
   /** A sender that uses Bowline decides by the message id what is the same message. */
-  private static boolean isForeign(Received message) {
+  private static boolean isFromOtherClient(Received message) {
     if (message.stamp().isEmpty() || message.stampMismatched()) {
       return true;
     }
@@ -58,11 +60,11 @@ public record CloudEventId(Received message, String prefix) {
     return headers.containsKey(DeadLetterHeaders.REPLAYS)
         && Optional.ofNullable(headers.get(DeadLetterHeaders.REPLAYED_STAMP))
             .flatMap(StampCodec::read)
-            .map(first -> ReplayGroups.isOne(first.source()))
+            .map(first -> ReplayGroups.isReplayGroup(first.source()))
             .orElse(true);
   }
 
-  private String attribute(String name) {
+  private String readAttribute(String name) {
     return message.headers().getOrDefault(prefix + name, "");
   }
 
@@ -71,13 +73,13 @@ public record CloudEventId(Received message, String prefix) {
    * records that they derive, so type, subject, key and body count too; time and trace context,
    * which senders renew, do not.
    */
-  public String ofEvent() {
+  public String deriveEventId() {
     return DerivedId.of(
-        attribute("id"),
+        readAttribute("id"),
         0,
-        attribute("source"),
+        readAttribute("source"),
         message.key().orElse(null),
-        Map.of("type", attribute("type"), "subject", attribute("subject")),
+        Map.of("type", readAttribute("type"), "subject", readAttribute("subject")),
         message.body());
   }
 }

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 /** What {@link BowlineEvent} says about a class, with its supertypes. Immutable. */
 public final class DeclaredEvent {
   /** The most characters of a sender's type name in an error. */
-  private static final int LONGEST_SHOWN = 200;
+  private static final int MAX_SHOWN_TYPE_LENGTH = 200;
 
-  private static final ClassValue<Optional<DeclaredEvent>> KNOWN =
+  private static final ClassValue<Optional<DeclaredEvent>> DECLARATIONS_BY_CLASS =
       new ClassValue<>() {
         @Override
         protected Optional<DeclaredEvent> computeValue(Class<?> type) {
@@ -45,26 +45,26 @@ public final class DeclaredEvent {
   private final String topic;
   private final String name;
   private final @Nullable EventKey key;
-  private final Map<String, Class<?>> classes = new TreeMap<>();
+  private final Map<String, Class<?>> classesByTypeName = new TreeMap<>();
 
   private DeclaredEvent(Class<?> type, List<BowlineEvent> nearestFirst) {
     this.type = type;
     BowlineEvent own = type.getDeclaredAnnotation(BowlineEvent.class);
     this.name = own == null ? "" : own.type();
-    this.topic = onlyTopic(nearestFirst);
+    this.topic = requireSingleTopic(nearestFirst);
     boolean isAbstract = Modifier.isAbstract(type.getModifiers()) && !type.isEnum();
-    List<String> names = ownNames(own, isAbstract);
+    List<String> names = ownTypeNames(own, isAbstract);
     this.key =
         isAbstract
             ? null
-            : texts(nearestFirst, BowlineEvent::key)
+            : distinctAttributeValues(nearestFirst, BowlineEvent::key)
                 .findFirst()
                 .map(property -> EventKey.of(type, property))
                 .orElse(null);
-    names.forEach(one -> classes.put(one, type));
+    names.forEach(one -> classesByTypeName.put(one, type));
     if (type.isSealed() && !type.isEnum()) {
       for (Class<?> subclass : type.getPermittedSubclasses()) {
-        of(subclass).orElseThrow().addClassesTo(classes);
+        of(subclass).orElseThrow().addClassesTo(classesByTypeName);
       }
     }
   }
@@ -75,7 +75,7 @@ public final class DeclaredEvent {
    * @throws IllegalArgumentException if it is wrong
    */
   public static Optional<DeclaredEvent> of(Class<?> type) {
-    return KNOWN.get(type);
+    return DECLARATIONS_BY_CLASS.get(type);
   }
 
   /** The declaration of a value's class, as {@link #of}. */
@@ -112,19 +112,19 @@ public final class DeclaredEvent {
   }
 
   /** The declared classes with a type name among this one and, if it is sealed, its subclasses. */
-  public static Stream<DeclaredEvent> within(Class<?> type) {
+  public static Stream<DeclaredEvent> allInHierarchy(Class<?> type) {
     Stream<Class<?>> subclasses =
         type.isSealed() && !type.isEnum() ? Stream.of(type.getPermittedSubclasses()) : Stream.of();
     return Stream.concat(
         ifValid(type).filter(one -> !one.name.isEmpty()).stream(),
-        subclasses.flatMap(DeclaredEvent::within));
+        subclasses.flatMap(DeclaredEvent::allInHierarchy));
   }
 
   /** The events that share a sealed supertype and the topic with this one. */
   public Stream<DeclaredEvent> siblings() {
     return withSupertypes(type)
         .filter(Class::isSealed)
-        .flatMap(DeclaredEvent::within)
+        .flatMap(DeclaredEvent::allInHierarchy)
         .filter(other -> other.topic.equals(topic));
   }
 
@@ -145,7 +145,7 @@ public final class DeclaredEvent {
     for (Annotation annotation : annotated.getDeclaredAnnotations()) {
       Class<?> composed = annotation.annotationType();
       if (composed.isAnnotationPresent(BowlineEvent.class)) {
-        throw refuse(
+        throw declarationError(
             type,
             "it is inside @%s, where it has no effect: put it on the class, or on an interface that the events share"
                 .formatted(composed.getSimpleName()));
@@ -165,9 +165,9 @@ public final class DeclaredEvent {
   public static void requireDistinctType(Type read) {
     if (read instanceof ParameterizedType generic
         && generic.getRawType() instanceof Class<?> raw
-        && within(raw).anyMatch(one -> one.type.getTypeParameters().length > 0)
+        && allInHierarchy(raw).anyMatch(one -> one.type.getTypeParameters().length > 0)
         && Stream.of(generic.getActualTypeArguments()).anyMatch(DeclaredEvent::isSpecific)) {
-      throw refuse(
+      throw declarationError(
           raw,
           "its type parameters are not part of its type name, so any content would be read as %s: declare a class without type parameters for each event, or read the content as a JsonNode"
               .formatted(read.getTypeName()));
@@ -190,15 +190,15 @@ public final class DeclaredEvent {
         && !one.getName().startsWith("java.");
   }
 
-  private static Stream<String> texts(
+  private static Stream<String> distinctAttributeValues(
       List<BowlineEvent> annotations, Function<BowlineEvent, String> attribute) {
     return annotations.stream().map(attribute).filter(text -> !text.isEmpty()).distinct();
   }
 
-  private String onlyTopic(List<BowlineEvent> annotations) {
-    List<String> topics = texts(annotations, BowlineEvent::topic).toList();
+  private String requireSingleTopic(List<BowlineEvent> annotations) {
+    List<String> topics = distinctAttributeValues(annotations, BowlineEvent::topic).toList();
     if (topics.size() != 1) {
-      throw refuse(
+      throw declarationError(
           type,
           topics.isEmpty()
               ? "it has no topic: set topic, here or on a supertype"
@@ -206,22 +206,22 @@ public final class DeclaredEvent {
     }
     String only = topics.get(0);
     if (only.contains("#{")) {
-      throw refuse(
+      throw declarationError(
           type, "its topic '" + only + "' has an expression: write a name, or ${property}");
     }
     return only.contains("${") ? only : requireLiteral(only);
   }
 
-  private List<String> ownNames(@Nullable BowlineEvent own, boolean isAbstract) {
+  private List<String> ownTypeNames(@Nullable BowlineEvent own, boolean isAbstract) {
     List<String> names = new ArrayList<>(own == null ? List.of() : List.of(own.formerTypes()));
     if (isAbstract) {
       if (!name.isEmpty() || !names.isEmpty()) {
-        throw refuse(type, "it is abstract: move type and formerTypes to its classes");
+        throw declarationError(type, "it is abstract: move type and formerTypes to its classes");
       }
       return names;
     }
     if (name.isEmpty()) {
-      throw refuse(
+      throw declarationError(
           type,
           "it has no type name: give it @BowlineEvent(type = \"%s\"), or another name that never changes"
               .formatted(type.getSimpleName()));
@@ -233,29 +233,29 @@ public final class DeclaredEvent {
 
   private String requireLiteral(String text) {
     if (text.isBlank() || text.contains("${") || text.contains("#{") || text.equals("*")) {
-      throw refuse(
+      throw declarationError(
           type, "'" + text + "' is no name: write it out, without placeholders or expressions");
     }
     return text;
   }
 
   /** The error for a mistake in the declaration of a class. */
-  public static IllegalArgumentException refuse(Class<?> type, String why) {
+  public static IllegalArgumentException declarationError(Class<?> type, String why) {
     return new IllegalArgumentException(
         "The @BowlineEvent of %s is wrong, since %s".formatted(type.getName(), why));
   }
 
   /**
-   * Adds the {@link #classes} of this event to a map of classes by type name.
+   * Adds the {@link #classesByTypeName} of this event to a map of classes by type name.
    *
    * @throws IllegalArgumentException if two classes then have one name
    */
   public void addClassesTo(Map<String, Class<?>> all) {
-    classes.forEach(
+    classesByTypeName.forEach(
         (typeName, one) -> {
           Class<?> other = all.putIfAbsent(typeName, one);
           if (other != null && other != one) {
-            throw refuse(
+            throw declarationError(
                 one,
                 "%s has the type name %s too: give each class its own"
                     .formatted(other.getName(), typeName));
@@ -294,20 +294,20 @@ public final class DeclaredEvent {
       resolved = topic;
     }
     if (resolved.isBlank() || resolved.contains("${")) {
-      throw refuse(
+      throw declarationError(
           type, "the placeholder in its topic '" + topic + "' has no value: set the property");
     }
     return resolved;
   }
 
   /** The type name that is written; empty for an abstract type. */
-  public String name() {
+  public String typeName() {
     return name;
   }
 
   /** The class for each accepted type name: this class, or a subclass if this one is sealed. */
-  public Map<String, Class<?>> classes() {
-    return Collections.unmodifiableMap(classes);
+  public Map<String, Class<?>> classesByTypeName() {
+    return Collections.unmodifiableMap(classesByTypeName);
   }
 
   /**
@@ -336,7 +336,7 @@ public final class DeclaredEvent {
   }
 
   /** A message for a topic with the key of an event of this class; see {@link #keyOf}. */
-  public Message address(String resolvedTopic, Object event) {
+  public Message newKeyedMessage(String resolvedTopic, Object event) {
     Message message = Message.to(resolvedTopic);
     Object value = keyOf(event).orElse(null);
     if (value == null) {
@@ -348,14 +348,16 @@ public final class DeclaredEvent {
   }
 
   /** Why a message must not be read into this class; empty if it has one of its types, or none. */
-  public Optional<String> mismatch(Received message) {
+  public Optional<String> findTypeMismatch(Received message) {
     return message
         .type()
-        .filter(given -> !classes.containsKey(given))
+        .filter(given -> !classesByTypeName.containsKey(given))
         .map(
             given ->
                 "it has the type '%s', but %s takes only %s"
                     .formatted(
-                        UserText.shown(given, LONGEST_SHOWN), type.getName(), classes.keySet()));
+                        UserText.truncateAndEscape(given, MAX_SHOWN_TYPE_LENGTH),
+                        type.getName(),
+                        classesByTypeName.keySet()));
   }
 }

@@ -30,10 +30,10 @@ public record DerivedId(String base, long timestamp) {
 
   private static final int FINGERPRINT_BYTES = 8;
   private static final Pattern SUFFIX = Pattern.compile("~(\\d{1,18})\\.[0-9a-f]{16}");
-  private static final long LATEST = 999_999_999_999_999_999L;
+  private static final long MAX_TIMESTAMP = 999_999_999_999_999_999L;
 
   /** The parts of an id; empty if it is not a derived one. */
-  public static Optional<DerivedId> in(String id) {
+  public static Optional<DerivedId> parse(String id) {
     int at = id.lastIndexOf('~');
     if (at < 1) {
       return Optional.empty();
@@ -65,24 +65,24 @@ public record DerivedId(String base, long timestamp) {
       Map<String, String> headers,
       byte[] body) {
     MessageDigest digest = sha256();
-    add(digest, place);
-    add(digest, key == null ? "" : "=" + key);
-    add(digest, body);
+    updateDigest(digest, place);
+    updateDigest(digest, key == null ? "" : "=" + key);
+    updateDigest(digest, body);
     new TreeMap<>(headers)
         .forEach(
             (name, value) -> {
-              add(digest, name);
-              add(digest, value);
+              updateDigest(digest, name);
+              updateDigest(digest, value);
             });
     String fingerprint = HexFormat.of().formatHex(digest.digest(), 0, FINGERPRINT_BYTES);
-    return base + "~" + Math.max(0, Math.min(timestamp, LATEST)) + "." + fingerprint;
+    return base + "~" + Math.max(0, Math.min(timestamp, MAX_TIMESTAMP)) + "." + fingerprint;
   }
 
-  private static void add(MessageDigest digest, String text) {
-    add(digest, text.getBytes(UTF_8));
+  private static void updateDigest(MessageDigest digest, String text) {
+    updateDigest(digest, text.getBytes(UTF_8));
   }
 
-  private static void add(MessageDigest digest, byte[] bytes) {
+  private static void updateDigest(MessageDigest digest, byte[] bytes) {
     digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).array());
     digest.update(bytes);
   }

@@ -11,26 +11,26 @@ import java.util.zip.CRC32C;
  * another topic, but does not protect against deliberate changes. Immutable and thread-safe.
  */
 public final class Digest {
-  private final long topic;
+  private final long topicCrc;
 
   /** Digests for bodies of this topic. */
   public Digest(String topic) {
-    this.topic = crc(topic.getBytes(UTF_8));
+    this.topicCrc = crc(topic.getBytes(UTF_8));
   }
 
   /** The digest of this body, from 0 to 2³² - 1. */
   public long of(byte[] body) {
-    return crc(body) ^ topic;
+    return crc(body) ^ topicCrc;
   }
 
   /** The part of a digest that stands for the topic, if it is the digest of this body. */
-  public static long topicOf(long digest, byte[] body) {
+  public static long extractTopicCrc(long digest, byte[] body) {
     return digest ^ crc(body);
   }
 
   /** Whether the CRC that was extracted from a digest is that of this topic. */
-  public static boolean isOf(String topic, long part) {
-    return crc(topic.getBytes(UTF_8)) == part;
+  public static boolean matchesTopic(String topic, long topicCrc) {
+    return crc(topic.getBytes(UTF_8)) == topicCrc;
   }
 
   private static long crc(byte[] bytes) {

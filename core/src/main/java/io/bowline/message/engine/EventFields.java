@@ -18,10 +18,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Compares the fields of an event, or of a value in it, with what a JSON mapper writes. Immutable.
  *
- * @param written the names in Java of the properties that the mapper can write
- * @param excluded the fields and methods that the application has excluded from the mapping
+ * @param writtenProperties the names in Java of the properties that the mapper can write
+ * @param excludedMembers the fields and methods that the application has excluded from the mapping
  */
-public record EventFields(Class<?> type, Set<String> written, Set<String> excluded) {
+public record EventFields(
+    Class<?> type, Set<String> writtenProperties, Set<String> excludedMembers) {
   private static final Logger log = LoggerFactory.getLogger(EventFields.class);
 
   private static final String REMEDY =
@@ -46,11 +47,11 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   public boolean expectsKey(Received message, Object event, String key) {
     return isInBody(key)
         ? message.type().isEmpty() || fieldsOf(type).allMatch(one -> isUnset(event, one))
-        : excluded.isEmpty() && areUnset(event, key);
+        : excludedMembers.isEmpty() && areOtherFieldsUnset(event, key);
   }
 
   private boolean isInBody(String field) {
-    return written.contains(field)
+    return writtenProperties.contains(field)
         && !isExcluded(field)
         && fieldsOf(type).anyMatch(one -> one.getName().equals(field));
   }
@@ -60,16 +61,18 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
    * is refused: the mapper writes nothing at all, or nothing that could stand for an argument of
    * the constructor. Other unwritten fields with an accessor are logged.
    */
-  public Optional<String> findLoss() {
+  public Optional<String> findDataLoss() {
     List<Field> unwritten =
         fieldsOf(type)
             .filter(one -> !isWritten(one) && !isExcluded(one.getName()))
-            .filter(one -> written.isEmpty() || (!type.isRecord() && hasAccessor(one)))
+            .filter(one -> writtenProperties.isEmpty() || (!type.isRecord() && hasAccessor(one)))
             .toList();
     List<String> names = unwritten.stream().map(Field::getName).toList();
     if (unwritten.stream()
         .anyMatch(
-            one -> written.isEmpty() || (isConstructorArgument(one) && !mayHaveSubstitute(one)))) {
+            one ->
+                writtenProperties.isEmpty()
+                    || (isConstructorArgument(one) && !mayHaveSubstitute(one)))) {
       return Optional.of(
           "An event is not sent, since the mapper does not write the fields %s of %s. %s"
               .formatted(names, type.getName(), REMEDY));
@@ -82,7 +85,7 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
 
   /** A field such as {@code isPaid} is written as {@code paid}. */
   private boolean isWritten(Field field) {
-    return written.stream()
+    return writtenProperties.stream()
         .anyMatch(
             name -> field.getName().equals(name) || field.getName().equalsIgnoreCase("is" + name));
   }
@@ -90,7 +93,7 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   /** Whether the mapper writes a getter that has no field, and could return this one. */
   private boolean mayHaveSubstitute(Field field) {
     boolean isBoolean = field.getType() == boolean.class || field.getType() == Boolean.class;
-    return written.stream()
+    return writtenProperties.stream()
         .filter(name -> isBoolean || !isFlag(name))
         .anyMatch(name -> fieldsOf(type).noneMatch(one -> one.getName().equals(name)));
   }
@@ -102,7 +105,7 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   }
 
   private boolean isExcluded(String field) {
-    return excluded.stream()
+    return excludedMembers.stream()
         .anyMatch(
             member ->
                 Stream.of(field, "get" + field, "is" + field, "set" + field)
@@ -110,10 +113,10 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   }
 
   private boolean hasAccessor(Field field) {
-    return EventKey.method(type, field.getName())
+    return EventKey.findMethod(type, field.getName())
             .filter(one -> !Modifier.isPrivate(((Member) one).getModifiers()))
             .isPresent()
-        && EventKey.method(Object.class, field.getName()).isEmpty();
+        && EventKey.findMethod(Object.class, field.getName()).isEmpty();
   }
 
   /** False for a class that was compiled without the names of its parameters. */
@@ -124,7 +127,7 @@ public record EventFields(Class<?> type, Set<String> written, Set<String> exclud
   }
 
   /** Whether an event has fields beside its key, and all are null, empty, 0 or false. */
-  public static boolean areUnset(Object event, String key) {
+  public static boolean areOtherFieldsUnset(Object event, String key) {
     List<Field> others =
         fieldsOf(event.getClass()).filter(one -> !one.getName().equals(key)).toList();
     return others.stream().anyMatch(one -> !one.getType().isPrimitive())

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads the key of a declared event from a method or a field. Immutable. */
 record EventKey(Class<?> type, String property, AccessibleObject member) {
   /** The types whose text does not depend on a {@code toString} that a team may change. */
-  private static final Set<Class<?>> TYPES =
+  private static final Set<Class<?>> ALLOWED_KEY_TYPES =
       Set.of(
           String.class,
           UUID.class,
@@ -37,25 +37,25 @@ record EventKey(Class<?> type, String property, AccessibleObject member) {
   static EventKey of(Class<?> type, String property) {
     String getter = "get" + Character.toUpperCase(property.charAt(0)) + property.substring(1);
     AccessibleObject member =
-        method(type, property)
-            .or(() -> method(type, getter))
-            .or(() -> field(type, property))
+        findMethod(type, property)
+            .or(() -> findMethod(type, getter))
+            .or(() -> findField(type, property))
             .orElseThrow(
                 () ->
-                    DeclaredEvent.refuse(
+                    DeclaredEvent.declarationError(
                         type,
                         "it has no component, getter, field or method '%s' for its key: name one of its own, without dots or brackets"
                             .formatted(property)));
     Class<?> result =
         member instanceof Method method ? method.getReturnType() : ((Field) member).getType();
-    if (!TYPES.contains(result) && !result.isEnum()) {
-      throw DeclaredEvent.refuse(
+    if (!ALLOWED_KEY_TYPES.contains(result) && !result.isEnum()) {
+      throw DeclaredEvent.declarationError(
           type,
           "its key '%s' is a %s: add a method that returns the key as a String, and name that"
               .formatted(property, result.getName()));
     }
     if (!member.trySetAccessible()) {
-      throw DeclaredEvent.refuse(
+      throw DeclaredEvent.declarationError(
           type,
           "its key '%s' is not accessible: open its package to io.bowline.core"
               .formatted(property));
@@ -63,20 +63,22 @@ record EventKey(Class<?> type, String property, AccessibleObject member) {
     return new EventKey(type, property, member);
   }
 
-  static Optional<AccessibleObject> method(Class<?> type, String name) {
+  static Optional<AccessibleObject> findMethod(Class<?> type, String name) {
     Stream<Method> methods =
         Stream.concat(
             withSuperclasses(type).flatMap(one -> Stream.of(one.getDeclaredMethods())),
             Stream.of(type.getMethods()));
-    return first(methods.filter(one -> one.getParameterCount() == 0 && !one.isBridge()), name);
+    return findInstanceMember(
+        methods.filter(one -> one.getParameterCount() == 0 && !one.isBridge()), name);
   }
 
-  private static Optional<AccessibleObject> field(Class<?> type, String name) {
-    return first(withSuperclasses(type).flatMap(one -> Stream.of(one.getDeclaredFields())), name);
+  private static Optional<AccessibleObject> findField(Class<?> type, String name) {
+    return findInstanceMember(
+        withSuperclasses(type).flatMap(one -> Stream.of(one.getDeclaredFields())), name);
   }
 
-  private static <T extends AccessibleObject & Member> Optional<AccessibleObject> first(
-      Stream<T> members, String name) {
+  private static <T extends AccessibleObject & Member>
+      Optional<AccessibleObject> findInstanceMember(Stream<T> members, String name) {
     return members
         .filter(one -> one.getName().equals(name) && !Modifier.isStatic(one.getModifiers()))
         .map(AccessibleObject.class::cast)

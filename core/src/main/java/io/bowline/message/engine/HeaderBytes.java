@@ -9,7 +9,7 @@ import java.util.HexFormat;
 /** The text of a binary header value, for brokers and stores that carry only text. Pure. */
 public final class HeaderBytes {
   private static final String PREFIX = "bowline-bytes:";
-  private static final byte[] MARK = PREFIX.getBytes(UTF_8);
+  private static final byte[] PREFIX_BYTES = PREFIX.getBytes(UTF_8);
 
   private HeaderBytes() {}
 
@@ -19,14 +19,14 @@ public final class HeaderBytes {
   }
 
   /** The text of a value that is not UTF-8. */
-  public static String escaped(byte[] value) {
+  public static String escape(byte[] value) {
     return PREFIX + HexFormat.of().formatHex(value);
   }
 
-  /** The value that {@link #escaped} wrote as these bytes; any other bytes as they are. */
-  public static byte[] unescaped(byte[] stored) {
-    int from = MARK.length;
-    if (stored.length <= from || !Arrays.equals(stored, 0, from, MARK, 0, from)) {
+  /** The value that {@link #escape} wrote as these bytes; any other bytes as they are. */
+  public static byte[] unescape(byte[] stored) {
+    int from = PREFIX_BYTES.length;
+    if (stored.length <= from || !Arrays.equals(stored, 0, from, PREFIX_BYTES, 0, from)) {
       return stored;
     }
     try {

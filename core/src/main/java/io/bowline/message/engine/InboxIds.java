@@ -10,10 +10,10 @@ import java.util.Optional;
  * skipped if its own id is recorded. Otherwise that is recorded, and the message is still skipped
  * if the id of its event is.
  *
- * @param own its id, or the value of the consumer's id header
- * @param event the id that all publications of a CloudEvent share
+ * @param ownId its id, or the value of the consumer's id header
+ * @param eventId the id that all publications of a CloudEvent share
  */
-public record InboxIds(String own, Optional<String> event) {
+public record InboxIds(String ownId, Optional<String> eventId) {
   /**
    * The ids of a message. Must be called on the handler's thread, which knows the settings of its
    * consumer.
@@ -21,6 +21,6 @@ public record InboxIds(String own, Optional<String> event) {
   public static InboxIds of(Received message) {
     return new InboxIds(
         new MessageIdentity(CurrentCall.idHeader()).of(message),
-        CloudEventId.of(message).map(CloudEventId::ofEvent));
+        CloudEventId.of(message).map(CloudEventId::deriveEventId));
   }
 }

@@ -16,26 +16,26 @@ public record MessageIdentity(@Nullable String header) {
   /** The id of the message itself. */
   public static final MessageIdentity OWN_ID = new MessageIdentity(null);
 
-  private static final int REPLACEMENT = 0xfffd;
+  private static final int REPLACEMENT_CHARACTER = 0xfffd;
 
   /**
    * The id of a received message. A transport may have replaced bytes that are no UTF-8, after
    * which different values look equal: the bytes decide then, or the message's id if they are lost.
    */
   public String of(Received message) {
-    if (header == null || !isDamaged(message.headers().getOrDefault(header, ""))) {
+    if (header == null || !hasReplacementCharacter(message.headers().getOrDefault(header, ""))) {
       return of(message.id(), message.headers());
     }
     return message
         .binaryHeader(header)
-        .map(KeyBytes::text)
-        .filter(value -> !isDamaged(value))
+        .map(KeyBytes::toText)
+        .filter(value -> !hasReplacementCharacter(value))
         .map(value -> of(message.id(), Map.of(header, value)))
         .orElse(message.id());
   }
 
-  private static boolean isDamaged(String value) {
-    return value.indexOf(REPLACEMENT) >= 0;
+  private static boolean hasReplacementCharacter(String value) {
+    return value.indexOf(REPLACEMENT_CHARACTER) >= 0;
   }
 
   /**

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 public record MessageInterceptors(List<MessageInterceptor> all) {
   public static final MessageInterceptors NONE = new MessageInterceptors(List.of());
 
-  public MessageInterceptors and(MessageInterceptor next) {
+  public MessageInterceptors followedBy(MessageInterceptor next) {
     return new MessageInterceptors(
         Stream.concat(all.stream(), Stream.of(Objects.requireNonNull(next, "interceptor")))
             .toList());

@@ -7,14 +7,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A set of numbers as ascending, separate ranges. {@link #and} and {@link #without} return new
- * sets. Pure; not thread-safe.
+ * A set of numbers as ascending, separate ranges. {@link #intersect} and {@link #without} return
+ * new sets. Pure; not thread-safe.
  */
 public final class NumberSet {
-  private static final long[] NONE = {};
+  private static final long[] NO_BOUNDS = {};
 
-  private long[] ends = NONE; // the first and the last number of each range
-  private int size;
+  private long[] bounds = NO_BOUNDS; // the first and the last number of each range
+  private int boundCount;
 
   /** The numbers of all these ranges, which may overlap. */
   public static NumberSet of(List<Range> ranges) {
@@ -29,7 +29,7 @@ public final class NumberSet {
   }
 
   /** Returns the numbers that are in both sets. */
-  public NumberSet and(NumberSet other) {
+  public NumberSet intersect(NumberSet other) {
     return without(without(other));
   }
 
@@ -46,25 +46,25 @@ public final class NumberSet {
   }
 
   public boolean isEmpty() {
-    return size == 0;
+    return boundCount == 0;
   }
 
-  public int count() {
-    return size / 2;
+  public int rangeCount() {
+    return boundCount / 2;
   }
 
   public boolean contains(long number) {
     int at = firstEndingAtOrAfter(number);
-    return at < size && ends[at] <= number;
+    return at < boundCount && bounds[at] <= number;
   }
 
   /** The index of the first range that does not end before this number. */
   private int firstEndingAtOrAfter(long number) {
     int low = 0;
-    int high = size / 2;
+    int high = boundCount / 2;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (ends[2 * middle + 1] < number) {
+      if (bounds[2 * middle + 1] < number) {
         low = middle + 1;
       } else {
         high = middle;
@@ -78,74 +78,75 @@ public final class NumberSet {
     int behind = first;
     long begin = from;
     long end = to;
-    while (behind < size && ends[behind] - 1 <= to) {
-      begin = Math.min(begin, ends[behind]);
-      end = Math.max(end, ends[behind + 1]);
+    while (behind < boundCount && bounds[behind] - 1 <= to) {
+      begin = Math.min(begin, bounds[behind]);
+      end = Math.max(end, bounds[behind + 1]);
       behind += 2;
     }
-    replace(first, behind, begin, end);
+    replaceBounds(first, behind, begin, end);
   }
 
   public void remove(long from, long to) {
     int first = firstEndingAtOrAfter(from);
     int behind = first;
-    while (behind < size && ends[behind] <= to) {
+    while (behind < boundCount && bounds[behind] <= to) {
       behind += 2;
     }
     if (behind == first) {
       return;
     }
-    long begin = ends[first];
-    long end = ends[behind - 1];
+    long begin = bounds[first];
+    long end = bounds[behind - 1];
     boolean left = begin < from;
     boolean right = end > to;
     if (left && right) {
-      replace(first, behind, begin, from - 1, to + 1, end);
+      replaceBounds(first, behind, begin, from - 1, to + 1, end);
     } else if (left) {
-      replace(first, behind, begin, from - 1);
+      replaceBounds(first, behind, begin, from - 1);
     } else if (right) {
-      replace(first, behind, to + 1, end);
+      replaceBounds(first, behind, to + 1, end);
     } else {
-      replace(first, behind);
+      replaceBounds(first, behind);
     }
   }
 
-  private void replace(int first, int behind, long... by) {
-    int further = by.length - (behind - first);
-    if (size + further > ends.length) {
-      ends = Arrays.copyOf(ends, Math.max(4, Math.max(size + further, 2 * ends.length)));
+  private void replaceBounds(int first, int behind, long... replacement) {
+    int further = replacement.length - (behind - first);
+    if (boundCount + further > bounds.length) {
+      bounds =
+          Arrays.copyOf(bounds, Math.max(4, Math.max(boundCount + further, 2 * bounds.length)));
     }
-    System.arraycopy(ends, behind, ends, behind + further, size - behind);
-    System.arraycopy(by, 0, ends, first, by.length);
-    size += further;
+    System.arraycopy(bounds, behind, bounds, behind + further, boundCount - behind);
+    System.arraycopy(replacement, 0, bounds, first, replacement.length);
+    boundCount += further;
   }
 
   /** Removes the lowest range, and returns its last number. */
-  public long removeFirst() {
-    long last = ends[1];
-    replace(0, 2);
+  public long removeFirstRange() {
+    long last = bounds[1];
+    replaceBounds(0, 2);
     return last;
   }
 
   /** The first number of the range with this index, counted from the lowest. */
-  public long from(int index) {
-    return ends[2 * index];
+  public long rangeStart(int index) {
+    return bounds[2 * index];
   }
 
   public void clear() {
-    size = 0;
+    boundCount = 0;
   }
 
   public List<Range> ranges() {
-    return ranges(count());
+    return ranges(rangeCount());
   }
 
   /** The lowest ranges, at most this many. */
   public List<Range> ranges(int max) {
-    int count = Math.min(max, count());
+    int count = Math.min(max, rangeCount());
     List<Range> ranges = new ArrayList<>(count);
     for (int i = 0; i < 2 * count; i += 2) {
-      ranges.add(new Range(ends[i], ends[i + 1]));
+      ranges.add(new Range(bounds[i], bounds[i + 1]));
     }
     return ranges;
   }

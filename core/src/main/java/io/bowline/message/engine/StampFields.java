@@ -21,32 +21,32 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StampFields {
   /** The most digits that always fit into a long. */
-  private static final int SHORT_NUMBER = 18;
+  private static final int MAX_SAFE_DIGITS = 18;
 
   /**
    * The highest number of a lane or a key. No producer gets that far, and consumers can add to it
    * without an overflow.
    */
-  private static final long HIGHEST_SEQUENCE = 1L << 62;
+  private static final long MAX_SEQUENCE = 1L << 62;
 
   private final String text;
-  private long id;
-  private long source;
-  private long epoch;
-  private long sequence;
-  private long voided;
-  private long range;
-  private long lane;
-  private long chain;
-  private long open;
-  private long voids;
-  private long opens;
-  private long previous;
-  private long digest;
-  private long written;
-  private long within;
-  private boolean first;
-  private boolean last;
+  private long idSpan;
+  private long sourceSpan;
+  private long epochSpan;
+  private long keySequenceSpan;
+  private long keyVoidedCountSpan;
+  private long keyVoidedRangeSpan;
+  private long laneSpan;
+  private long laneSequenceSpan;
+  private long openCountSpan;
+  private long laneVoidedRangesSpan;
+  private long openingNumberSpan;
+  private long previousEpochSpan;
+  private long digestSpan;
+  private long writtenAtSpan;
+  private long withinMillisSpan;
+  private boolean firstOfKey;
+  private boolean lastWatermark;
 
   private StampFields(String text) {
     this.text = text;
@@ -57,38 +57,38 @@ public final class StampFields {
     StampFields fields = new StampFields(text);
     int from = start;
     for (int to = text.indexOf(';', from); to >= 0; to = text.indexOf(';', from)) {
-      fields.take(from, to);
+      fields.recordField(from, to);
       from = to + 1;
     }
-    fields.take(from, text.length());
+    fields.recordField(from, text.length());
     return fields;
   }
 
   /** A field without a value counts as one with an empty value; all known names have one letter. */
-  private void take(int from, int to) {
+  private void recordField(int from, int to) {
     int equals = from + 1;
     if (equals > to || (equals < to && text.charAt(equals) != '=')) {
       return;
     }
     long place = (long) Math.min(equals + 1, to) << 32 | to;
     switch (text.charAt(from)) {
-      case 'i' -> id = place;
-      case 's' -> source = place;
-      case 'e' -> epoch = place;
-      case 'k' -> sequence = place;
-      case 'v' -> voided = place;
-      case 'w' -> range = place;
-      case 'l' -> lane = place;
-      case 'n' -> chain = place;
-      case 'u' -> open = place;
-      case 'x' -> voids = place;
-      case 'o' -> opens = place;
-      case 'p' -> previous = place;
-      case 'd' -> digest = place;
-      case 'a' -> written = place;
-      case 't' -> within = place;
-      case 'f' -> first = true;
-      case 'c' -> last = true;
+      case 'i' -> idSpan = place;
+      case 's' -> sourceSpan = place;
+      case 'e' -> epochSpan = place;
+      case 'k' -> keySequenceSpan = place;
+      case 'v' -> keyVoidedCountSpan = place;
+      case 'w' -> keyVoidedRangeSpan = place;
+      case 'l' -> laneSpan = place;
+      case 'n' -> laneSequenceSpan = place;
+      case 'u' -> openCountSpan = place;
+      case 'x' -> laneVoidedRangesSpan = place;
+      case 'o' -> openingNumberSpan = place;
+      case 'p' -> previousEpochSpan = place;
+      case 'd' -> digestSpan = place;
+      case 'a' -> writtenAtSpan = place;
+      case 't' -> withinMillisSpan = place;
+      case 'f' -> firstOfKey = true;
+      case 'c' -> lastWatermark = true;
       default -> {} // a field of a later version is skipped
     }
   }
@@ -98,14 +98,21 @@ public final class StampFields {
    *
    * @throws IllegalArgumentException if a value is invalid for its field
    */
-  public Optional<Stamp> stamp() {
-    if (id == 0 || source == 0 || epoch == 0) {
+  public Optional<Stamp> toStamp() {
+    if (idSpan == 0 || sourceSpan == 0 || epochSpan == 0) {
       return Optional.empty();
     }
-    long began = epoch();
-    long crc = digest == 0 ? Stamp.NO_DIGEST : number(begin(digest), end(digest));
+    long began = parseEpoch();
+    long crc =
+        digestSpan == 0 ? Stamp.NO_DIGEST : parseNumber(startOf(digestSpan), endOf(digestSpan));
     return Optional.of(
-        new Stamp(plain(cut(id)), plain(cut(source)), began, number(), laneNumber(), crc));
+        new Stamp(
+            percentDecode(textOf(idSpan)),
+            percentDecode(textOf(sourceSpan)),
+            began,
+            parseKeyNumber(),
+            parseLaneNumber(),
+            crc));
   }
 
   /**
@@ -113,90 +120,96 @@ public final class StampFields {
    *
    * @throws IllegalArgumentException if a value is invalid for its field
    */
-  public Optional<Watermark> watermark() {
-    LaneNumber number = laneNumber();
-    if (source == 0 || epoch == 0 || within == 0 || number == null) {
+  public Optional<Watermark> toWatermark() {
+    LaneNumber number = parseLaneNumber();
+    if (sourceSpan == 0 || epochSpan == 0 || withinMillisSpan == 0 || number == null) {
       return Optional.empty();
     }
-    long millis = number(begin(within), end(within));
-    String name = plain(cut(source));
-    return Optional.of(new Watermark(name, epoch(), number, orZero(written), millis, last));
+    long millis = parseNumber(startOf(withinMillisSpan), endOf(withinMillisSpan));
+    String name = percentDecode(textOf(sourceSpan));
+    return Optional.of(
+        new Watermark(
+            name, parseEpoch(), number, parseOrZero(writtenAtSpan), millis, lastWatermark));
   }
 
-  private long epoch() {
-    return Long.parseLong(text, begin(epoch), end(epoch), 16);
+  private long parseEpoch() {
+    return Long.parseLong(text, startOf(epochSpan), endOf(epochSpan), 16);
   }
 
   /** Returns null unless the stamp has both the lane and the number in that lane. */
-  private @Nullable LaneNumber laneNumber() {
-    if (lane == 0 || chain == 0) {
+  private @Nullable LaneNumber parseLaneNumber() {
+    if (laneSpan == 0 || laneSequenceSpan == 0) {
       return null;
     }
-    long of = number(begin(lane), end(lane));
+    long of = parseNumber(startOf(laneSpan), endOf(laneSpan));
     if (of > Integer.MAX_VALUE) {
       throw new IllegalArgumentException("no lane");
     }
-    long number = sequence(chain);
+    long number = parseSequence(laneSequenceSpan);
     long before =
-        previous == 0
+        previousEpochSpan == 0
             ? LaneNumber.NOT_KNOWN
-            : Long.parseLong(text, begin(previous), end(previous), 16);
-    long first = orZero(opens);
+            : Long.parseLong(text, startOf(previousEpochSpan), endOf(previousEpochSpan), 16);
+    long first = parseOrZero(openingNumberSpan);
     // The previous epoch has a meaning only at the beginning of a sequence, and is written only
     // there.
     return new LaneNumber(
         (int) of,
         number,
-        orZero(open),
-        ranges(),
+        parseOrZero(openCountSpan),
+        parseVoidedRanges(),
         first,
         first == 0 ? LaneNumber.NOT_KNOWN : before);
   }
 
-  private long sequence(long place) {
-    long number = number(begin(place), end(place));
-    if (number > HIGHEST_SEQUENCE) {
+  private long parseSequence(long span) {
+    long number = parseNumber(startOf(span), endOf(span));
+    if (number > MAX_SEQUENCE) {
       throw new IllegalArgumentException("no sequence number");
     }
     return number;
   }
 
-  private long orZero(long place) {
-    return place == 0 ? 0 : number(begin(place), end(place));
+  private long parseOrZero(long span) {
+    return span == 0 ? 0 : parseNumber(startOf(span), endOf(span));
   }
 
-  private List<Range> ranges() {
-    if (voids == 0) {
+  private List<Range> parseVoidedRanges() {
+    if (laneVoidedRangesSpan == 0) {
       return List.of();
     }
     List<Range> ranges = new ArrayList<>(2);
-    int from = begin(voids);
-    while (from <= end(voids) && ranges.size() <= LaneNumber.MAX_VOIDED) {
+    int from = startOf(laneVoidedRangesSpan);
+    while (from <= endOf(laneVoidedRangesSpan) && ranges.size() <= LaneNumber.MAX_VOIDED) {
       int comma = text.indexOf(',', from);
-      int to = comma < 0 || comma > end(voids) ? end(voids) : comma;
-      int dash = dash(from, to);
-      ranges.add(new Range(number(from, dash), number(dash + 1, to)));
+      int to =
+          comma < 0 || comma > endOf(laneVoidedRangesSpan) ? endOf(laneVoidedRangesSpan) : comma;
+      int dash = indexOfDash(from, to);
+      ranges.add(new Range(parseNumber(from, dash), parseNumber(dash + 1, to)));
       from = to + 1;
     }
     return ranges;
   }
 
-  private @Nullable KeyNumber number() {
-    if (sequence == 0) {
+  private @Nullable KeyNumber parseKeyNumber() {
+    if (keySequenceSpan == 0) {
       return null;
     }
-    long number = sequence(sequence);
-    if (range == 0) {
-      long count = voided == 0 ? 0 : number(begin(voided), end(voided));
-      return new KeyNumber(number, count, first);
+    long number = parseSequence(keySequenceSpan);
+    if (keyVoidedRangeSpan == 0) {
+      long count =
+          keyVoidedCountSpan == 0
+              ? 0
+              : parseNumber(startOf(keyVoidedCountSpan), endOf(keyVoidedCountSpan));
+      return new KeyNumber(number, count, firstOfKey);
     }
-    int dash = dash(begin(range), end(range));
-    long from = number(begin(range), dash);
-    long to = number(dash + 1, end(range));
-    return new KeyNumber(number, to - from + 1, to, first);
+    int dash = indexOfDash(startOf(keyVoidedRangeSpan), endOf(keyVoidedRangeSpan));
+    long from = parseNumber(startOf(keyVoidedRangeSpan), dash);
+    long to = parseNumber(dash + 1, endOf(keyVoidedRangeSpan));
+    return new KeyNumber(number, to - from + 1, to, firstOfKey);
   }
 
-  private int dash(int from, int to) {
+  private int indexOfDash(int from, int to) {
     int dash = text.indexOf('-', from + 1);
     if (dash < 0 || dash >= to) {
       throw new IllegalArgumentException("no range");
@@ -205,11 +218,11 @@ public final class StampFields {
   }
 
   /** Parses plain digits without the JDK for speed, because each stamp has four numbers. */
-  private long number(int from, int to) {
+  private long parseNumber(int from, int to) {
     long number = 0;
     for (int i = from; i < to; i++) {
       int digit = text.charAt(i) - '0';
-      if (digit < 0 || digit > 9 || to - from > SHORT_NUMBER) {
+      if (digit < 0 || digit > 9 || to - from > MAX_SAFE_DIGITS) {
         return Long.parseLong(text, from, to, 10);
       }
       number = number * 10 + digit;
@@ -220,19 +233,19 @@ public final class StampFields {
     return number;
   }
 
-  private String cut(long place) {
-    return text.substring(begin(place), end(place));
+  private String textOf(long span) {
+    return text.substring(startOf(span), endOf(span));
   }
 
-  private static int begin(long place) {
-    return (int) (place >>> 32);
+  private static int startOf(long span) {
+    return (int) (span >>> 32);
   }
 
-  private static int end(long place) {
-    return (int) place;
+  private static int endOf(long span) {
+    return (int) span;
   }
 
-  private static String plain(String text) {
+  private static String percentDecode(String text) {
     return text.indexOf('%') < 0 ? text : URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
   }
 }

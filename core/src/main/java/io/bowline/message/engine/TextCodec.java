@@ -24,7 +24,7 @@ public final class TextCodec implements Codec<String> {
 
   @Override
   public byte[] encode(String value) {
-    int half = firstHalfPair(value);
+    int half = indexOfUnpairedSurrogate(value);
     if (half >= 0) {
       throw new IllegalArgumentException(
           "A text of "
@@ -40,7 +40,7 @@ public final class TextCodec implements Codec<String> {
    * The index of the first half of a surrogate pair that stands alone, or -1. The JDK would
    * silently encode it as a question mark.
    */
-  public static int firstHalfPair(String text) {
+  public static int indexOfUnpairedSurrogate(String text) {
     for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
       int c = text.codePointAt(i);
       if (c >= Character.MIN_SURROGATE && c <= Character.MAX_SURROGATE) {

@@ -17,23 +17,23 @@ final class ClusterWatch {
   private static final Logger log = LoggerFactory.getLogger(ClusterWatch.class);
 
   /** How often the broker is asked in any case, since a client may reconnect without a report. */
-  private static final Duration USUAL_PAUSE = Duration.ofSeconds(30);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(30);
 
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);
 
   private final Connected broker;
-  private final BrokerIdentity first;
+  private final BrokerIdentity initialIdentity;
   private final SteadyClock clock;
-  private final AtomicBoolean asking = new AtomicBoolean();
-  private volatile long reconnects;
-  private volatile long askAt;
-  private volatile boolean changed;
+  private final AtomicBoolean checkRunning = new AtomicBoolean();
+  private volatile long reconnectsSeen;
+  private volatile long nextCheckNanos;
+  private volatile boolean clusterChanged;
 
-  ClusterWatch(Connected broker, BrokerIdentity first) {
+  ClusterWatch(Connected broker, BrokerIdentity initialIdentity) {
     this.broker = broker;
-    this.first = first;
+    this.initialIdentity = initialIdentity;
     this.clock = broker.machine().clock();
-    this.askAt = clock.nanos() + USUAL_PAUSE.toNanos();
+    this.nextCheckNanos = clock.nanos() + CHECK_INTERVAL.toNanos();
   }
 
   /**
@@ -42,26 +42,26 @@ final class ClusterWatch {
    */
   boolean hasChanged() {
     long restored = broker.state().restored();
-    boolean due = restored != reconnects || clock.nanos() - askAt >= 0;
-    if (due && !changed && asking.compareAndSet(false, true)) {
-      reconnects = restored;
-      broker.machine().start(this::ask, "bowline-cluster");
+    boolean due = restored != reconnectsSeen || clock.nanos() - nextCheckNanos >= 0;
+    if (due && !clusterChanged && checkRunning.compareAndSet(false, true)) {
+      reconnectsSeen = restored;
+      broker.machine().start(this::checkCluster, "bowline-cluster");
     }
-    return changed;
+    return clusterChanged;
   }
 
-  private void ask() {
+  private void checkCluster() {
     Duration pause = PAUSE_AFTER_FAILURE;
     try {
-      if (BrokerIdentity.of(broker).filter(first::sharesOnlyTheAddress).isPresent()) {
-        changed = true;
+      if (BrokerIdentity.of(broker).filter(initialIdentity::sharesOnlyTheAddress).isPresent()) {
+        clusterChanged = true;
       }
-      pause = USUAL_PAUSE;
+      pause = CHECK_INTERVAL;
     } catch (RuntimeException failure) { // other users of the broker report the failure
-      log.debug("The cluster at {} cannot be identified; it is retried", first, failure);
+      log.debug("The cluster at {} cannot be identified; it is retried", initialIdentity, failure);
     } finally {
-      askAt = clock.nanos() + pause.toNanos();
-      asking.set(false);
+      nextCheckNanos = clock.nanos() + pause.toNanos();
+      checkRunning.set(false);
     }
   }
 }

@@ -28,10 +28,10 @@ public final class ConsumerHold {
    * A drained consumer rejoins its group after this many checks in a row found a backlog. The move
    * removes watermarks sooner than that.
    */
-  private static final int COUNTS_TO_RETURN = 3;
+  private static final int BACKLOG_CHECKS_TO_REJOIN = 3;
 
   /** The checks of this process's consumers whose only store is an inbox or a version guard. */
-  private static final Set<PlacementCheck> INBOXES = ConcurrentHashMap.newKeySet();
+  private static final Set<PlacementCheck> INBOX_ONLY_CHECKS = ConcurrentHashMap.newKeySet();
 
   private enum Action {
     WORK,
@@ -41,22 +41,22 @@ public final class ConsumerHold {
 
   private record Answer(Action action, Optional<String> reason) {}
 
-  private static final Answer FREE = new Answer(Action.WORK, Optional.empty());
-  private static final Answer UNKNOWN =
+  private static final Answer NOT_HELD = new Answer(Action.WORK, Optional.empty());
+  private static final Answer PLACEMENT_UNKNOWN =
       new Answer(
           Action.LEAVE,
           Optional.of("it waits until its store answers on which broker its topic is"));
 
-  private final @Nullable PlacementCheck check;
+  private final @Nullable PlacementCheck placementCheck;
   private final Connected broker;
   private final SubscriptionSpec spec;
   private final SteadyClock clock;
   private final boolean hasLaneState;
-  private volatile boolean asking;
-  private boolean sawChange;
-  private int countsAboveZero = COUNTS_TO_RETURN;
-  private volatile long checkAt;
-  private volatile Answer answer = FREE;
+  private volatile boolean checkRunning;
+  private boolean sawClusterChange;
+  private int checksWithBacklog = BACKLOG_CHECKS_TO_REJOIN;
+  private volatile long nextCheckNanos;
+  private volatile Answer lastAnswer = NOT_HELD;
 
   /**
    * @param ofLanes the placements of a retry store or a gap store, which can serve only one broker
@@ -69,7 +69,8 @@ public final class ConsumerHold {
       Optional<PlacementStore> ofHandler,
       Set<String> letterTopics) {
     Placement.Owner owner = Placement.Owner.group(spec.group(), spec.topic());
-    this.check = PlacementCheck.of(broker, ofLanes.or(() -> ofHandler), owner, letterTopics);
+    this.placementCheck =
+        PlacementCheck.of(broker, ofLanes.or(() -> ofHandler), owner, letterTopics);
     this.broker = broker;
     this.spec = spec;
     this.clock = broker.machine().clock();
@@ -81,15 +82,15 @@ public final class ConsumerHold {
    *
    * @throws TransportException if the broker cannot be reached
    */
-  public boolean holdsAtStart() {
-    if (check != null) {
-      check.identify();
+  public boolean mustWaitAtStart() {
+    if (placementCheck != null) {
+      placementCheck.identifyBroker();
       if (!hasLaneState) {
-        INBOXES.add(check);
+        INBOX_ONLY_CHECKS.add(placementCheck);
       }
-      update(check);
+      refreshAnswer(placementCheck);
     }
-    return holds(true);
+    return mustStayOutOfGroup(true);
   }
 
   /**
@@ -97,28 +98,28 @@ public final class ConsumerHold {
    *
    * @param idle whether it has no message in memory
    */
-  public boolean holds(boolean idle) {
-    PlacementCheck by = check;
-    if (by != null && !asking && isDue(by)) {
-      asking = true;
-      broker.machine().start(() -> update(by), "bowline-placement-" + spec.group());
+  public boolean mustStayOutOfGroup(boolean idle) {
+    PlacementCheck by = placementCheck;
+    if (by != null && !checkRunning && isCheckDue(by)) {
+      checkRunning = true;
+      broker.machine().start(() -> refreshAnswer(by), "bowline-placement-" + spec.group());
     }
-    Action action = answer.action;
+    Action action = lastAnswer.action;
     return action == Action.LEAVE || (idle && action == Action.LEAVE_WHEN_IDLE);
   }
 
-  private boolean isDue(PlacementCheck by) {
-    if (!sawChange && by.clusterHasChanged()) {
-      sawChange = true;
+  private boolean isCheckDue(PlacementCheck by) {
+    if (!sawClusterChange && by.clusterHasChanged()) {
+      sawClusterChange = true;
       return true;
     }
-    return clock.nanos() - checkAt >= 0;
+    return clock.nanos() - nextCheckNanos >= 0;
   }
 
   /** The consumer has ended, or has failed to start. */
   public void close() {
-    if (check != null) {
-      INBOXES.remove(check);
+    if (placementCheck != null) {
+      INBOX_ONLY_CHECKS.remove(placementCheck);
     }
   }
 
@@ -126,29 +127,32 @@ public final class ConsumerHold {
    * What the consumer's health reports about a move or another broker; empty if there is neither.
    */
   public Optional<String> reason() {
-    return answer.reason;
+    return lastAnswer.reason;
   }
 
   /** Whether the consumer is out of its group because of a move or another broker. */
   public boolean isOnHold() {
-    Answer now = answer;
-    return now.action != Action.WORK && !now.equals(UNKNOWN);
+    Answer now = lastAnswer;
+    return now.action != Action.WORK && !now.equals(PLACEMENT_UNKNOWN);
   }
 
-  private void update(PlacementCheck by) {
+  private void refreshAnswer(PlacementCheck by) {
     boolean usual = false;
     try {
-      Answer next = by.place(spec.topic()).map(placed -> decide(by, placed)).orElse(FREE);
-      if (next.reason.isPresent() && !next.reason.equals(answer.reason)) {
+      Answer next =
+          by.readOrRecordPlacement(spec.topic())
+              .map(placed -> decideAction(by, placed))
+              .orElse(NOT_HELD);
+      if (next.reason.isPresent() && !next.reason.equals(lastAnswer.reason)) {
         log.warn("Consumer {} of {}: {}", spec.group(), spec.topic(), next.reason.get());
       }
-      answer = next;
+      lastAnswer = next;
       usual = next.reason.isEmpty();
     } catch (RuntimeException failure) {
-      failed(by, failure);
+      onCheckFailed(by, failure);
     } finally {
-      checkAt = clock.nanos() + PlacementCheck.pauseNanos(usual);
-      asking = false;
+      nextCheckNanos = clock.nanos() + PlacementCheck.pauseNanos(usual);
+      checkRunning = false;
     }
   }
 
@@ -156,41 +160,42 @@ public final class ConsumerHold {
    * Warns only until the store has answered once. After that, other users of the store or the
    * broker report their failures.
    */
-  private void failed(PlacementCheck by, RuntimeException failure) {
+  private void onCheckFailed(PlacementCheck by, RuntimeException failure) {
     boolean unknown = !by.hasRead();
-    log.atLevel(unknown && !answer.equals(UNKNOWN) ? Level.WARN : Level.DEBUG)
+    log.atLevel(unknown && !lastAnswer.equals(PLACEMENT_UNKNOWN) ? Level.WARN : Level.DEBUG)
         .setCause(failure)
         .log(
             "The broker of group {} of {} cannot be checked; it is retried",
             spec.group(),
             spec.topic());
-    if (unknown || answer.equals(UNKNOWN)) {
-      answer = unknown ? UNKNOWN : FREE;
+    if (unknown || lastAnswer.equals(PLACEMENT_UNKNOWN)) {
+      lastAnswer = unknown ? PLACEMENT_UNKNOWN : NOT_HELD;
     }
   }
 
-  private Answer decide(PlacementCheck by, Placement placed) {
+  private Answer decideAction(PlacementCheck by, Placement placed) {
     by.answerRollCall(placed);
     if (by.isElsewhere(placed)) {
-      return elsewhere(by, placed);
+      return decideForOtherBroker(by, placed);
     }
     return placed.state() == Placement.State.MOVING
         ? new Answer(
-            isDrained() ? Action.LEAVE_WHEN_IDLE : Action.WORK, Optional.of(by.explain(placed)))
-        : FREE;
+            isDrained() ? Action.LEAVE_WHEN_IDLE : Action.WORK,
+            Optional.of(by.describeProblem(placed)))
+        : NOT_HELD;
   }
 
   /** A process that also reads the recorded broker strands nothing, and reads both on purpose. */
-  private Answer elsewhere(PlacementCheck by, Placement placed) {
+  private Answer decideForOtherBroker(PlacementCheck by, Placement placed) {
     boolean mayReadBoth = !hasLaneState && placed.other() == null;
     String why =
-        by.explain(placed)
+        by.describeProblem(placed)
             + (mayReadBoth
                 ? ". If the group is to read both brokers, use --keep-both instead"
                 : "");
     return mayReadBoth
             && !by.clusterHasChanged()
-            && INBOXES.stream().anyMatch(one -> one.serves(by, placed))
+            && INBOX_ONLY_CHECKS.stream().anyMatch(one -> one.servesSamePlacement(by, placed))
         ? new Answer(
             Action.WORK, Optional.of("this process reads two brokers, in no common order: " + why))
         : new Answer(Action.LEAVE, Optional.of("it waits, because " + why));
@@ -199,8 +204,8 @@ public final class ConsumerHold {
   private boolean isDrained() {
     try {
       long left = broker.transport().admin().backlog(spec.topic(), spec.group()).messages();
-      countsAboveZero = left == 0 ? 0 : countsAboveZero + 1;
-      return countsAboveZero < COUNTS_TO_RETURN;
+      checksWithBacklog = left == 0 ? 0 : checksWithBacklog + 1;
+      return checksWithBacklog < BACKLOG_CHECKS_TO_REJOIN;
     } catch (TransportException uncounted) {
       return false;
     }

@@ -86,7 +86,7 @@ public record Placement(
         && (other == null || match.compareTo(candidate.match(other)) >= 0);
   }
 
-  public Placement with(State next, @Nullable BrokerIdentity otherSide) {
+  public Placement withState(State next, @Nullable BrokerIdentity otherSide) {
     return new Placement(owner, topic, next, broker, lanes, otherSide, letterTopics, rollCall);
   }
 
@@ -99,7 +99,7 @@ public record Placement(
     return new Placement(owner, topic, state, broker, lanes, other, topics, rollCall);
   }
 
-  public Placement with(RollCall next) {
+  public Placement withRollCall(RollCall next) {
     return new Placement(owner, topic, state, broker, lanes, other, letterTopics, next);
   }
 }

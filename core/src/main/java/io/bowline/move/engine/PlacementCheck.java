@@ -24,12 +24,12 @@ final class PlacementCheck {
   private static final Logger log = LoggerFactory.getLogger(PlacementCheck.class);
 
   /** How often placements are read. */
-  private static final Duration USUAL_PAUSE = Duration.ofSeconds(5);
+  private static final Duration READ_INTERVAL = Duration.ofSeconds(5);
 
   /** How often placements are read while an instance waits, or after a failure. */
-  private static final Duration SHORT_PAUSE = Duration.ofSeconds(1);
+  private static final Duration SHORT_READ_INTERVAL = Duration.ofSeconds(1);
 
-  private static final String ACCEPT =
+  private static final String ACCEPT_CHANGE_ADVICE =
       "restart with acceptBrokerChange (in Spring Boot bowline.accept-broker-change=true), which"
           + " gives up what it held.";
 
@@ -37,18 +37,18 @@ final class PlacementCheck {
   private final PlacementStore store;
   private final Owner owner;
   private final Set<String> letterTopics;
-  private final Set<String> recorded = ConcurrentHashMap.newKeySet();
-  private final Set<String> takenOver = ConcurrentHashMap.newKeySet();
+  private final Set<String> recordedTopics = ConcurrentHashMap.newKeySet();
+  private final Set<String> takenOverTopics = ConcurrentHashMap.newKeySet();
   private volatile @Nullable BrokerIdentity identity;
-  private volatile @Nullable ClusterWatch watch;
-  private volatile boolean off;
+  private volatile @Nullable ClusterWatch clusterWatch;
+  private volatile boolean disabled;
   private volatile boolean hasRead;
 
   /**
    * Whether {@code acceptBrokerChange} still applies. It does only to the records that an instance
    * finds at its start, or instances on two brokers would work at the same time.
    */
-  private volatile boolean accepting;
+  private volatile boolean acceptsBrokerChange;
 
   private PlacementCheck(
       Connected broker, PlacementStore store, Owner owner, Set<String> letterTopics) {
@@ -56,7 +56,7 @@ final class PlacementCheck {
     this.store = store;
     this.owner = owner;
     this.letterTopics = letterTopics;
-    this.accepting = broker.state().acceptsChange();
+    this.acceptsBrokerChange = broker.state().acceptsChange();
   }
 
   /**
@@ -71,19 +71,19 @@ final class PlacementCheck {
   }
 
   static long pauseNanos(boolean usual) {
-    return (usual ? USUAL_PAUSE : SHORT_PAUSE).toNanos();
+    return (usual ? READ_INTERVAL : SHORT_READ_INTERVAL).toNanos();
   }
 
   /** The owner's placements, after taking over those that may follow it to this broker. */
-  List<Placement> read() {
+  List<Placement> readPlacements() {
     try {
-      List<Placement> found = off ? List.of() : store.read(owner);
+      List<Placement> found = disabled ? List.of() : store.read(owner);
       hasRead = true;
       BrokerIdentity here = identity;
       List<Placement> now =
-          here == null ? found : found.stream().map(one -> takenOver(one, here)).toList();
-      if (now.stream().noneMatch(one -> here == null || isAccepted(one, here))) {
-        accepting = false;
+          here == null ? found : found.stream().map(one -> takeOverIfAllowed(one, here)).toList();
+      if (now.stream().noneMatch(one -> here == null || isChangeAccepted(one, here))) {
+        acceptsBrokerChange = false;
       }
       return now;
     } catch (UnreadableTable unreadable) {
@@ -96,21 +96,21 @@ final class PlacementCheck {
    * Moves a placement to this broker at most once for each instance, or instances on two brokers
    * would move it back and forth.
    */
-  private Placement takenOver(Placement found, BrokerIdentity here) {
-    if (!mayFollow(found, here)
-        || recorded.contains(found.topic())
-        || takenOver.contains(found.topic())) {
+  private Placement takeOverIfAllowed(Placement found, BrokerIdentity here) {
+    if (!canTakeOver(found, here)
+        || recordedTopics.contains(found.topic())
+        || takenOverTopics.contains(found.topic())) {
       return found;
     }
-    boolean accepted = isAccepted(found, here);
+    boolean accepted = isChangeAccepted(found, here);
     if (!accepted && (here.match(found.broker()).isSame() || !here.replacesLocal(found.broker()))) {
       return found;
     }
-    Placement next = found.movedTo(here, found.lanes()).with(State.SETTLED, found.other());
+    Placement next = found.movedTo(here, found.lanes()).withState(State.SETTLED, found.other());
     if (!store.replace(found, next)) {
       return found;
     }
-    takenOver.add(found.topic());
+    takenOverTopics.add(found.topic());
     log.warn(
         "Topic {} was on {}, and {} continues on {}, without what the earlier broker held, because"
             + " {}",
@@ -122,19 +122,19 @@ final class PlacementCheck {
     return next;
   }
 
-  private boolean isAccepted(Placement placement, BrokerIdentity here) {
-    return accepting && mayFollow(placement, here) && !placement.isOn(here);
+  private boolean isChangeAccepted(Placement placement, BrokerIdentity here) {
+    return acceptsBrokerChange && canTakeOver(placement, here) && !placement.isOn(here);
   }
 
   /** A placement is not taken over during a move, nor by the broker that a move has left. */
-  private static boolean mayFollow(Placement placement, BrokerIdentity here) {
+  private static boolean canTakeOver(Placement placement, BrokerIdentity here) {
     BrokerIdentity left = placement.other();
     return placement.state() == State.SETTLED && (left == null || !here.match(left).isSame());
   }
 
   /** Whether the broker's identity is known, or is not needed because the check is disabled. */
   boolean isIdentified() {
-    return identity != null || off;
+    return identity != null || disabled;
   }
 
   /** Whether the store has ever answered. */
@@ -143,26 +143,28 @@ final class PlacementCheck {
   }
 
   /** Asks the broker for its identity, unless that is known already. */
-  void identify() {
-    if (identity == null && !off) {
+  void identifyBroker() {
+    if (identity == null && !disabled) {
       BrokerIdentity found = BrokerIdentity.of(broker).orElse(null);
       if (found == null) {
-        off = true;
+        disabled = true;
       } else {
-        watch = new ClusterWatch(broker, found);
+        clusterWatch = new ClusterWatch(broker, found);
         identity = found;
       }
     }
   }
 
-  /** Whether the address has led to another cluster since {@link #identify}. Does not wait. */
+  /**
+   * Whether the address has led to another cluster since {@link #identifyBroker}. Does not wait.
+   */
   boolean clusterHasChanged() {
-    ClusterWatch by = watch;
-    return by != null && !off && by.hasChanged();
+    ClusterWatch by = clusterWatch;
+    return by != null && !disabled && by.hasChanged();
   }
 
   /** Whether this check is of the same record as another, and on the broker that it names. */
-  boolean serves(PlacementCheck other, Placement placement) {
+  boolean servesSamePlacement(PlacementCheck other, Placement placement) {
     return owner.equals(other.owner)
         && store.equals(other.store)
         && identity != null
@@ -170,7 +172,7 @@ final class PlacementCheck {
   }
 
   private void turnOff(UnreadableTable why) {
-    off = true;
+    disabled = true;
     log.warn(
         "A change of the broker of {} would not be noticed, and bowline move cannot hold it,"
             + " because {}, and restart",
@@ -179,29 +181,36 @@ final class PlacementCheck {
   }
 
   /** The placement of a topic, after recording this broker if that is right; empty if unchecked. */
-  Optional<Placement> place(String topic) {
-    identify();
-    for (BrokerIdentity here = identity; here != null && !off; ) {
+  Optional<Placement> readOrRecordPlacement(String topic) {
+    identifyBroker();
+    for (BrokerIdentity here = identity; here != null && !disabled; ) {
       Placement found =
-          read().stream().filter(one -> one.topic().equals(topic)).findAny().orElse(null);
+          readPlacements().stream().filter(one -> one.topic().equals(topic)).findAny().orElse(null);
       if (found != null
           && found.state() == State.ANYWHERE
           && !found.letterTopics().containsAll(letterTopics)
-          && recorded.add(topic)) {
+          && recordedTopics.add(topic)) {
         // A later move needs these topics.
         store.replace(found, found.withLetterTopics(letterTopics));
       }
-      if (off || (found != null && !isToUpdate(found, here))) {
+      if (disabled || (found != null && !needsUpdate(found, here))) {
         return Optional.ofNullable(found);
       }
       int lanes = broker.transport().lanes(topic);
       BrokerIdentity other = found == null ? null : found.other();
       Placement next =
           new Placement(
-              owner, topic, State.SETTLED, here, lanes, other, letterTopics, rollCall(found));
+              owner,
+              topic,
+              State.SETTLED,
+              here,
+              lanes,
+              other,
+              letterTopics,
+              rollCallToRecord(found));
       try {
         if (next.equals(found) || store.replace(found, next)) {
-          recorded.add(topic);
+          recordedTopics.add(topic);
           return Optional.of(next);
         }
       } catch (UnreadableTable denied) {
@@ -211,7 +220,7 @@ final class PlacementCheck {
     return Optional.empty();
   }
 
-  private RollCall rollCall(@Nullable Placement found) {
+  private RollCall rollCallToRecord(@Nullable Placement found) {
     if (owner.isOutbox()) {
       return RollCall.UNSUPPORTED;
     }
@@ -224,7 +233,7 @@ final class PlacementCheck {
   void answerRollCall(Placement placement) {
     BrokerIdentity here = identity;
     if (placement.rollCall() == RollCall.ASKED && here != null && placement.isOn(here)) {
-      store.replace(placement, placement.with(RollCall.ANSWERED));
+      store.replace(placement, placement.withRollCall(RollCall.ANSWERED));
     }
   }
 
@@ -232,15 +241,15 @@ final class PlacementCheck {
    * A placement is updated only once by each instance, since instances may know one cluster by
    * different names.
    */
-  private boolean isToUpdate(Placement found, BrokerIdentity here) {
-    if (found.state() != State.SETTLED || recorded.contains(found.topic())) {
+  private boolean needsUpdate(Placement found, BrokerIdentity here) {
+    if (found.state() != State.SETTLED || recordedTopics.contains(found.topic())) {
       return false;
     }
     Match match = here.match(found.broker());
     if (match.isSame()) {
       return found.isOn(here);
     }
-    if (found.isOn(here) && recorded.add(found.topic())) {
+    if (found.isOn(here) && recordedTopics.add(found.topic())) {
       log.warn(
           "Topic {} was on {} for {}, and the broker does not say whether {} is the same cluster."
               + " If it is another, messages may be left behind: see bowline move",
@@ -252,38 +261,41 @@ final class PlacementCheck {
     return false;
   }
 
-  /** Whether the topic is on another broker than this one; false before {@link #place}. */
+  /**
+   * Whether the topic is on another broker than this one; false before {@link
+   * #readOrRecordPlacement}.
+   */
   boolean isElsewhere(Placement placement) {
     BrokerIdentity here = identity;
     return here != null
         && placement.state() != State.ANYWHERE
-        && (clusterHasChanged() || !(placement.isOn(here) || isAccepted(placement, here)));
+        && (clusterHasChanged() || !(placement.isOn(here) || isChangeAccepted(placement, here)));
   }
 
   /**
    * What is the matter with a placement that is moving or elsewhere, and what to do. Most often the
    * earlier broker is gone, so that remedy comes first. It cannot harm another environment.
    */
-  String explain(Placement placement) {
+  String describeProblem(Placement placement) {
     String topic = placement.topic();
     BrokerIdentity here = identity;
     BrokerIdentity other = placement.other();
     boolean changed = clusterHasChanged();
     boolean restartHelps =
-        here != null && broker.state().acceptsChange() && mayFollow(placement, here);
+        here != null && broker.state().acceptsChange() && canTakeOver(placement, here);
     if (changed && here != null && (restartHelps || !placement.isOn(here))) {
       return "%s has led to another cluster since this instance started: restart it"
           .formatted(here);
     }
     if (changed
         && here != null
-        && mayFollow(placement, here)
+        && canTakeOver(placement, here)
         && here.replacesLocal(placement.broker())) {
       return "%s now leads to another cluster. To continue without what the earlier one held, restart this instance"
           .formatted(here);
     }
     if (changed) {
-      return otherCluster(placement) + ". Then restart this instance";
+      return describeClusterChange(placement) + ". Then restart this instance";
     }
     if (restartHelps) {
       return ("its store now has topic %s on %s: an instance has started there later, or the store"
@@ -300,11 +312,11 @@ final class PlacementCheck {
           .formatted(topic, placement.broker());
     }
     if (here != null && here.sharesOnlyTheAddress(placement.broker())) {
-      return otherCluster(placement);
+      return describeClusterChange(placement);
     }
     return ("its store has topic %1$s on %2$s, and this instance uses %3$s. If the other broker is"
             + " gone, "
-            + ACCEPT
+            + ACCEPT_CHANGE_ADVICE
             + " If this address is a mistake, correct it. If the store is a copy, as in staging, or"
             + " to continue without a restart, change only the store; run: bowline move %2$s %3$s"
             + " %1$s --store STORE --old-is-gone. If you are replacing the other broker, leave out"
@@ -312,10 +324,10 @@ final class PlacementCheck {
         .formatted(topic, placement.broker(), here);
   }
 
-  private String otherCluster(Placement placement) {
+  private String describeClusterChange(Placement placement) {
     return ("%1$s now leads to another cluster, and the earlier one may still have messages of"
             + " topic %2$s. If the earlier cluster is gone, "
-            + ACCEPT
+            + ACCEPT_CHANGE_ADVICE
             + " If the change is a mistake, correct it. If the store is a copy, or the"
             + " earlier cluster is mirrored, change only the store; run: bowline move"
             + " %1$s %1$s %2$s --store STORE --old-is-gone. If you are replacing that cluster,"

@@ -18,7 +18,7 @@ import java.util.TreeSet;
 /** The stored form of a placement: see {@code docs/internals/wire-format.md}. */
 public final class PlacementCodec {
   private static final String VERSION = "1";
-  private static final String OTHER = "other.";
+  private static final String OTHER_BROKER_PREFIX = "other.";
   private static final String ROLL_CALL = "rollcall";
 
   private final Map<String, Set<String>> fields = new LinkedHashMap<>();
@@ -27,15 +27,16 @@ public final class PlacementCodec {
 
   public static byte[] write(Placement placement) {
     PlacementCodec out = new PlacementCodec();
-    out.all(placement.owner().isOutbox() ? "outbox" : "group").add(placement.owner().name());
-    out.all("topic").add(placement.topic());
-    out.all("state").add(placement.state().name());
-    out.all("lanes").add(Integer.toString(placement.lanes()));
-    out.all("letters").addAll(placement.letterTopics());
-    out.put("", placement.broker());
-    Optional.ofNullable(placement.other()).ifPresent(other -> out.put(OTHER, other));
+    out.valuesOf(placement.owner().isOutbox() ? "outbox" : "group").add(placement.owner().name());
+    out.valuesOf("topic").add(placement.topic());
+    out.valuesOf("state").add(placement.state().name());
+    out.valuesOf("lanes").add(Integer.toString(placement.lanes()));
+    out.valuesOf("letters").addAll(placement.letterTopics());
+    out.writeBroker("", placement.broker());
+    Optional.ofNullable(placement.other())
+        .ifPresent(other -> out.writeBroker(OTHER_BROKER_PREFIX, other));
     if (placement.rollCall() != RollCall.UNSUPPORTED) {
-      out.all(ROLL_CALL).add(placement.rollCall().name());
+      out.valuesOf(ROLL_CALL).add(placement.rollCall().name());
     }
     StringJoiner text = new StringJoiner(";").add(VERSION);
     out.fields.forEach(
@@ -44,12 +45,12 @@ public final class PlacementCodec {
     return text.toString().getBytes(UTF_8);
   }
 
-  private void put(String prefix, BrokerIdentity broker) {
-    all(prefix + "system").add(broker.system());
-    all(prefix + "host").addAll(broker.hosts());
-    all(prefix + "namespace").add(broker.cluster().namespace());
-    all(prefix + "name").addAll(broker.cluster().names());
-    all(prefix + "id").addAll(broker.cluster().ids());
+  private void writeBroker(String prefix, BrokerIdentity broker) {
+    valuesOf(prefix + "system").add(broker.system());
+    valuesOf(prefix + "host").addAll(broker.hosts());
+    valuesOf(prefix + "namespace").add(broker.cluster().namespace());
+    valuesOf(prefix + "name").addAll(broker.cluster().names());
+    valuesOf(prefix + "id").addAll(broker.cluster().ids());
   }
 
   public static Placement read(byte[] stored) {
@@ -62,35 +63,40 @@ public final class PlacementCodec {
     for (String part : parts) {
       String[] field = part.split("=", 2);
       if (field.length == 2) {
-        in.all(field[0]).add(URLDecoder.decode(field[1], UTF_8));
+        in.valuesOf(field[0]).add(URLDecoder.decode(field[1], UTF_8));
       }
     }
-    String topic = in.one("topic");
+    String topic = in.requireValue("topic");
     return new Placement(
-        in.all("outbox").isEmpty()
-            ? Owner.group(in.one("group"), topic)
-            : Owner.outbox(in.one("outbox")),
+        in.valuesOf("outbox").isEmpty()
+            ? Owner.group(in.requireValue("group"), topic)
+            : Owner.outbox(in.requireValue("outbox")),
         topic,
-        Placement.State.valueOf(in.one("state")),
-        in.broker(""),
-        Integer.parseInt(in.one("lanes")),
-        in.all(OTHER + "system").isEmpty() ? null : in.broker(OTHER),
-        in.all("letters"),
-        in.all(ROLL_CALL).isEmpty() ? RollCall.UNSUPPORTED : RollCall.valueOf(in.one(ROLL_CALL)));
+        Placement.State.valueOf(in.requireValue("state")),
+        in.readBroker(""),
+        Integer.parseInt(in.requireValue("lanes")),
+        in.valuesOf(OTHER_BROKER_PREFIX + "system").isEmpty()
+            ? null
+            : in.readBroker(OTHER_BROKER_PREFIX),
+        in.valuesOf("letters"),
+        in.valuesOf(ROLL_CALL).isEmpty()
+            ? RollCall.UNSUPPORTED
+            : RollCall.valueOf(in.requireValue(ROLL_CALL)));
   }
 
-  private BrokerIdentity broker(String prefix) {
+  private BrokerIdentity readBroker(String prefix) {
     Cluster cluster =
-        new Cluster(one(prefix + "namespace"), all(prefix + "name"), all(prefix + "id"));
-    return new BrokerIdentity(one(prefix + "system"), all(prefix + "host"), cluster);
+        new Cluster(
+            requireValue(prefix + "namespace"), valuesOf(prefix + "name"), valuesOf(prefix + "id"));
+    return new BrokerIdentity(requireValue(prefix + "system"), valuesOf(prefix + "host"), cluster);
   }
 
-  private Set<String> all(String name) {
+  private Set<String> valuesOf(String name) {
     return fields.computeIfAbsent(name, absent -> new TreeSet<>());
   }
 
-  private String one(String name) {
-    return all(name).stream()
+  private String requireValue(String name) {
+    return valuesOf(name).stream()
         .findFirst()
         .orElseThrow(
             () ->

@@ -26,7 +26,7 @@ public interface PlacementStore {
   List<Placement> read(Placement.Owner owner);
 
   /** Reads the placements of all owners. Meant for tools, since it may scan a table. */
-  List<Placement> all();
+  List<Placement> readAll();
 
   /**
    * Stores a placement, unless its owner and topic have another than the expected one by now.
@@ -36,12 +36,12 @@ public interface PlacementStore {
   boolean replace(@Nullable Placement expected, Placement next);
 
   /** The outboxes of this store, each with the number of its relays that may be sending. */
-  default Map<String, Long> relays() {
+  default Map<String, Long> countRelaysByOutbox() {
     return Map.of();
   }
 
   /** The id of a message that waits in an outbox, is not parked, and has more bytes than these. */
-  default Optional<String> largerThan(String outbox, String topic, long bytes) {
+  default Optional<String> findMessageLargerThan(String outbox, String topic, long bytes) {
     return Optional.empty();
   }
 

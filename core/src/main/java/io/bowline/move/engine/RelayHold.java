@@ -29,17 +29,17 @@ public final class RelayHold {
   /** How long a relay without lanes waits for its broker's identity, before it asks again later. */
   private static final Duration IDENTITY_WAIT = Duration.ofSeconds(2);
 
-  private static final Optional<String> UNIDENTIFIED =
+  private static final Optional<String> UNIDENTIFIED_REASON =
       Optional.of("The relay sends nothing until its broker answers which cluster it is");
 
   private final @Nullable PlacementCheck check;
   private final String outbox;
   private final Machine machine;
   private final SteadyClock clock;
-  private final Set<String> topics = ConcurrentHashMap.newKeySet();
+  private final Set<String> encounteredTopics = ConcurrentHashMap.newKeySet();
   private final OncePerMinute warnings = new OncePerMinute();
-  private volatile CountDownLatch identifying = new CountDownLatch(0);
-  private volatile long checkAt;
+  private volatile CountDownLatch identityRequestDone = new CountDownLatch(0);
+  private volatile long nextCheckNanos;
   private volatile Optional<String> reason = Optional.empty();
 
   public RelayHold(Connected broker, Optional<PlacementStore> store, String outbox) {
@@ -47,7 +47,7 @@ public final class RelayHold {
     this.outbox = outbox;
     this.machine = broker.machine();
     this.clock = machine.clock();
-    this.checkAt = clock.nanos();
+    this.nextCheckNanos = clock.nanos();
   }
 
   /**
@@ -55,23 +55,23 @@ public final class RelayHold {
    *
    * @throws RuntimeException if the topic may not be sent to this broker now
    */
-  public void admit(String topic) {
+  public void admitTopic(String topic) {
     if (check != null) {
-      check.identify();
-      List<Placement> known = check.read();
+      check.identifyBroker();
+      List<Placement> known = check.readPlacements();
       // Do not record a new topic on the wrong broker.
       if (belongsElsewhere(check, known)) {
-        refuse(firstReason(check, known.stream()));
+        throwIfRefused(firstReason(check, known.stream()));
       }
-      List<Placement> placed = check.place(topic).stream().toList();
-      topics.add(topic);
-      refuse(firstReason(check, obstacles(check, placed)));
+      List<Placement> placed = check.readOrRecordPlacement(topic).stream().toList();
+      encounteredTopics.add(topic);
+      throwIfRefused(firstReason(check, blockingPlacements(check, placed)));
     }
   }
 
-  private void refuse(Optional<String> refusal) {
+  private void throwIfRefused(Optional<String> refusal) {
     if (refusal.isPresent()) {
-      checkAt = clock.nanos();
+      nextCheckNanos = clock.nanos();
       throw new IllegalStateException(refusal.get());
     }
   }
@@ -79,61 +79,63 @@ public final class RelayHold {
   /**
    * Whether the relay must wait. Asks the store at intervals.
    *
-   * @param fresh whether the relay has no valid lease. Then the store is asked now, and only then
-   *     may the call wait a little for the broker
+   * @param withoutLease whether the relay has no valid lease. Then the store is asked now, and only
+   *     then may the call wait a little for the broker
    */
-  public boolean holds(boolean fresh) {
+  public boolean mustWait(boolean withoutLease) {
     if (check != null
         && ((check.clusterHasChanged() && reason.isEmpty())
-            || fresh
-            || clock.nanos() - checkAt >= 0)) {
-      Optional<String> now = decide(check, fresh || reason.equals(UNIDENTIFIED));
+            || withoutLease
+            || clock.nanos() - nextCheckNanos >= 0)) {
+      Optional<String> now =
+          findReasonToWait(check, withoutLease || reason.equals(UNIDENTIFIED_REASON));
       if (!now.equals(reason)) {
         now.ifPresentOrElse(
             why -> log.warn("Outbox {}: {}", outbox, why),
             () -> log.info("The relay of outbox {} sends again", outbox));
       }
       reason = now;
-      checkAt = clock.nanos() + PlacementCheck.pauseNanos(now.isEmpty());
+      nextCheckNanos = clock.nanos() + PlacementCheck.pauseNanos(now.isEmpty());
     }
     return reason.isPresent();
   }
 
-  private Optional<String> decide(PlacementCheck by, boolean withoutLease) {
+  private Optional<String> findReasonToWait(PlacementCheck by, boolean withoutLease) {
     boolean identified = by.isIdentified();
-    List<Placement> known = by.read();
+    List<Placement> known = by.readPlacements();
     if (!identified && !known.isEmpty()) {
-      identify(by, withoutLease ? IDENTITY_WAIT : Duration.ZERO);
+      identifyInBackground(by, withoutLease ? IDENTITY_WAIT : Duration.ZERO);
       if (by.isIdentified()) {
-        return decide(by, withoutLease);
+        return findReasonToWait(by, withoutLease);
       }
       if (withoutLease) {
-        return UNIDENTIFIED;
+        return UNIDENTIFIED_REASON;
       }
     }
-    return firstReason(by, belongsElsewhere(by, known) ? known.stream() : obstacles(by, known));
+    return firstReason(
+        by, belongsElsewhere(by, known) ? known.stream() : blockingPlacements(by, known));
   }
 
   /**
    * Identifies the broker on a thread of its own, since the caller's thread also renews leases and
    * closes the relay.
    */
-  private void identify(PlacementCheck by, Duration longest) {
-    if (identifying.getCount() == 0) {
+  private void identifyInBackground(PlacementCheck by, Duration longest) {
+    if (identityRequestDone.getCount() == 0) {
       CountDownLatch asked = new CountDownLatch(1);
-      machine.start(() -> ask(by, asked), "bowline-placement-" + outbox);
-      identifying = asked; // set only now, since starting the thread may fail
+      machine.start(() -> requestIdentity(by, asked), "bowline-placement-" + outbox);
+      identityRequestDone = asked; // set only now, since starting the thread may fail
     }
     try {
-      var unused = machine.await(identifying, longest);
+      var unused = machine.await(identityRequestDone, longest);
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void ask(PlacementCheck by, CountDownLatch asked) {
+  private void requestIdentity(PlacementCheck by, CountDownLatch asked) {
     try {
-      by.identify();
+      by.identifyBroker();
     } catch (RuntimeException failure) {
       if (warnings.allows("identity")) {
         log.warn(
@@ -155,18 +157,18 @@ public final class RelayHold {
     return !known.isEmpty() && known.stream().allMatch(by::isElsewhere);
   }
 
-  private Stream<Placement> obstacles(PlacementCheck by, List<Placement> known) {
+  private Stream<Placement> blockingPlacements(PlacementCheck by, List<Placement> known) {
     return known.stream()
         .filter(
             one ->
                 one.state() == Placement.State.MOVING
-                    || (topics.contains(one.topic()) && by.isElsewhere(one)));
+                    || (encounteredTopics.contains(one.topic()) && by.isElsewhere(one)));
   }
 
   private static Optional<String> firstReason(PlacementCheck by, Stream<Placement> obstacles) {
     return obstacles
         .min(Comparator.comparing(Placement::topic))
-        .map(one -> "The relay sends nothing, because " + by.explain(one));
+        .map(one -> "The relay sends nothing, because " + by.describeProblem(one));
   }
 
   /** Why the relay waits, as of the last check. */
@@ -177,6 +179,6 @@ public final class RelayHold {
   /** Whether the relay waits because of a move or another broker. */
   public boolean isOnHold() {
     Optional<String> now = reason;
-    return now.isPresent() && !now.equals(UNIDENTIFIED);
+    return now.isPresent() && !now.equals(UNIDENTIFIED_REASON);
   }
 }

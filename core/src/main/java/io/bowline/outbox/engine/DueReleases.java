@@ -15,43 +15,43 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Releases the scheduled messages of an outbox when they are due, and counts the others. One thread
- * at a time calls {@link #release}; the rest is thread-safe.
+ * at a time calls {@link #releaseBatch}; the rest is thread-safe.
  */
 final class DueReleases {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The interval between calls of {@link #release} that release no message. */
-  static final Duration PAUSE = Duration.ofMillis(500);
+  /** The interval between calls of {@link #releaseBatch} that release no message. */
+  static final Duration IDLE_PAUSE = Duration.ofMillis(500);
 
   /** The limit of a count of scheduled messages: reading a million slows sending noticeably. */
-  private static final long MOST_COUNTED = 100_000;
+  private static final long MAX_COUNTED = 100_000;
 
-  private static final long COUNTED_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
+  private static final long COUNT_INTERVAL_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
 
   private final OutboxStore store;
-  private final LongSupplier nanos;
+  private final LongSupplier nanoClock;
   private final OncePerMinute warnings = new OncePerMinute();
-  private long countAt;
-  private volatile long count;
+  private long nextCountNanos;
+  private volatile long scheduledCount;
   private volatile Duration overdue = Duration.ZERO;
-  private volatile @Nullable String failure;
+  private volatile @Nullable String failureReason;
 
-  DueReleases(OutboxStore store, LongSupplier nanos) {
+  DueReleases(OutboxStore store, LongSupplier nanoClock) {
     this.store = store;
-    this.nanos = nanos;
-    this.countAt = nanos.getAsLong();
+    this.nanoClock = nanoClock;
+    this.nextCountNanos = nanoClock.getAsLong();
   }
 
   /** Releases a batch of due messages, and returns whether there were any. Never throws. */
-  boolean release() {
+  boolean releaseBatch() {
     boolean released = false;
     try {
       overdue = store.overdue();
       released = !overdue.isZero() && store.releaseDue() > 0;
-      countIfOld();
-      failure = null;
+      recountIfDue();
+      failureReason = null;
     } catch (RuntimeException | Error thrown) {
-      failure =
+      failureReason =
           thrown instanceof UnreadableTable table
               ? "Scheduled messages are not released, since " + table.summary()
               : "Scheduled messages cannot be read or released, see the log: "
@@ -67,16 +67,16 @@ final class DueReleases {
     return released;
   }
 
-  private void countIfOld() {
-    long now = nanos.getAsLong();
-    if (now - countAt >= 0) {
-      countAt = now + COUNTED_NANOS; // a failed count also waits this long
-      count = store.countScheduled(MOST_COUNTED);
+  private void recountIfDue() {
+    long now = nanoClock.getAsLong();
+    if (now - nextCountNanos >= 0) {
+      nextCountNanos = now + COUNT_INTERVAL_NANOS; // a failed count also waits this long
+      scheduledCount = store.countScheduled(MAX_COUNTED);
     }
   }
 
-  long count() {
-    return count;
+  long scheduledCount() {
+    return scheduledCount;
   }
 
   Duration overdue() {
@@ -84,9 +84,9 @@ final class DueReleases {
   }
 
   /** The problems of scheduled messages for the relay's health: a failure or a late release. */
-  List<String> reasons(Duration warnAfter) {
+  List<String> healthProblems(Duration warnAfter) {
     List<String> reasons = new ArrayList<>();
-    String failed = failure;
+    String failed = failureReason;
     if (failed != null) {
       reasons.add(failed);
     }

@@ -17,31 +17,31 @@ import java.util.function.LongSupplier;
  */
 final class PendingCounts {
   /** How many rows are counted between two counts of a long backlog. */
-  static final int FIRST_ROWS = 1_000;
+  static final int PARTIAL_COUNT_LIMIT = 1_000;
 
   /** A count that is older than this is reported in the relay's health: 1 minute. */
   private static final Duration OUTDATED_AFTER = Duration.ofMinutes(1);
 
   private final OutboxStore store;
-  private final LongSupplier nanos;
-  private long wholeAt;
-  private volatile long countedAt;
-  private volatile Pending last = new Pending(0, Duration.ZERO, 0);
+  private final LongSupplier nanoClock;
+  private long nextFullCountNanos;
+  private volatile long countedAtNanos;
+  private volatile Pending lastCount = new Pending(0, Duration.ZERO, 0);
 
-  PendingCounts(OutboxStore store, LongSupplier nanos) {
+  PendingCounts(OutboxStore store, LongSupplier nanoClock) {
     this.store = store;
-    this.nanos = nanos;
-    this.wholeAt = nanos.getAsLong();
-    this.countedAt = wholeAt;
+    this.nanoClock = nanoClock;
+    this.nextFullCountNanos = nanoClock.getAsLong();
+    this.countedAtNanos = nextFullCountNanos;
   }
 
-  Pending last() {
-    return last;
+  Pending lastCount() {
+    return lastCount;
   }
 
   /** The problem for the relay's health if the last count is outdated; otherwise empty. */
-  Optional<String> trouble() {
-    return nanos.getAsLong() - countedAt > OUTDATED_AFTER.toNanos()
+  Optional<String> healthProblem() {
+    return nanoClock.getAsLong() - countedAtNanos > OUTDATED_AFTER.toNanos()
         ? Optional.of(
             "The store has not counted the waiting messages for over a minute: check that it"
                 + " answers")
@@ -49,29 +49,29 @@ final class PendingCounts {
   }
 
   Pending count() {
-    last = askStore();
-    countedAt = nanos.getAsLong();
-    return last;
+    lastCount = countInStore();
+    countedAtNanos = nanoClock.getAsLong();
+    return lastCount;
   }
 
-  private Pending askStore() {
-    long now = nanos.getAsLong();
-    if (now - wholeAt >= 0) {
+  private Pending countInStore() {
+    long now = nanoClock.getAsLong();
+    if (now - nextFullCountNanos >= 0) {
       Pending all = store.pending();
-      wholeAt = now + CountPace.pauseNanos(all.rows() + all.parked());
+      nextFullCountNanos = now + CountPace.pauseNanos(all.rows() + all.parked());
       return all;
     }
-    Pending first = store.pending(FIRST_ROWS);
-    if (first.rows() != FIRST_ROWS) {
-      wholeAt = now;
+    Pending first = store.pending(PARTIAL_COUNT_LIMIT);
+    if (first.rows() != PARTIAL_COUNT_LIMIT) {
+      nextFullCountNanos = now;
     }
     return new Pending(
-        whole(first.rows(), last.rows()),
+        estimateTotal(first.rows(), lastCount.rows()),
         first.oldest(),
-        (int) whole(first.parked(), last.parked()));
+        (int) estimateTotal(first.parked(), lastCount.parked()));
   }
 
-  private static long whole(long counted, long before) {
-    return counted == FIRST_ROWS ? Math.max(counted, before) : counted;
+  private static long estimateTotal(long counted, long before) {
+    return counted == PARTIAL_COUNT_LIMIT ? Math.max(counted, before) : counted;
   }
 }

@@ -37,45 +37,45 @@ final class RelayDrain {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** The closing time divided by this number is reserved for releasing the lanes. */
-  private static final int PART_FOR_RELEASE = 5;
+  private static final int RELEASE_TIME_DIVISOR = 5;
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
   private static final Duration QUERY_INTERVAL = Duration.ofMillis(50);
   private static final Duration MIN_COUNT_TIMEOUT = Duration.ofMillis(500);
   private static final int MAX_COUNTED = 100_000;
 
-  private final String relay;
+  private final String relayId;
   private final Machine machine;
   private final SteadyClock clock;
-  private final Executor thread;
+  private final Executor storeExecutor;
   private final RelayProducer producer;
   private final RelayStore store;
   private final RelayLog relayLog;
   private final Runnable readSoon;
   private final RelayLeases leases;
   private final List<RelayLane> lanes;
-  private final CountDownLatch over = new CountDownLatch(1);
-  private boolean wasEmpty;
+  private final CountDownLatch drainEnded = new CountDownLatch(1);
+  private boolean outboxWasEmpty;
 
   /**
-   * @param thread calls the store, which may take longer than the closing has
+   * @param storeExecutor calls the store, which may take longer than the closing has
    * @param readSoon ends the pause of an idle reader
    */
   RelayDrain(
-      String relay,
+      String relayId,
       Machine machine,
       SteadyClock clock,
-      Executor thread,
+      Executor storeExecutor,
       RelayProducer producer,
       RelayStore store,
       RelayLog relayLog,
       Runnable readSoon,
       RelayLeases leases,
       List<RelayLane> lanes) {
-    this.relay = relay;
+    this.relayId = relayId;
     this.machine = machine;
     this.clock = clock;
-    this.thread = thread;
+    this.storeExecutor = storeExecutor;
     this.producer = producer;
     this.store = store;
     this.relayLog = relayLog;
@@ -88,29 +88,29 @@ final class RelayDrain {
   void await(Duration timeout) {
     if (timeout.compareTo(Duration.ZERO) > 0) {
       long end = clock.nanos() + timeout.toNanos();
-      wasEmpty =
-          callWithin(timeout.minus(timeout.dividedBy(PART_FOR_RELEASE)), () -> awaitWork(end))
+      outboxWasEmpty =
+          callWithin(timeout.minus(timeout.dividedBy(RELEASE_TIME_DIVISOR)), () -> awaitWork(end))
               .orElse(false);
     }
-    over.countDown();
+    drainEnded.countDown();
   }
 
   /** Returns whether the outbox was empty from the start. */
-  private boolean awaitWork(long end) {
+  private boolean awaitWork(long deadlineNanos) {
     BooleanSupplier answered = producer.watchOpenSends();
     if (store.countPending(1).rows() == 0) {
       return true;
     }
     // Only a new renewal shows whether a peer has just left.
-    if (awaitCondition(leases.watchNewRenewal()) && leases.isLast()) {
-      awaitRows(end);
+    if (awaitCondition(leases.watchNewRenewal()) && leases.isLastRelay()) {
+      awaitEmptyLanes(deadlineNanos);
     }
-    awaitCondition(() -> leases.isLast() || !leases.canSend() || answered.getAsBoolean());
+    awaitCondition(() -> leases.isLastRelay() || !leases.canSend() || answered.getAsBoolean());
     return false;
   }
 
   /** Waits until each lane was empty once, since other processes may go on appending. */
-  private void awaitRows(long end) {
+  private void awaitEmptyLanes(long deadlineNanos) {
     readSoon.run();
     Set<Integer> emptied = new HashSet<>();
     long progressAt = clock.nanos();
@@ -119,9 +119,9 @@ final class RelayDrain {
     long confirmDelay = 0;
     BooleanSupplier answered = producer.watchOpenSends();
     while (emptied.size() < lanes.size()
-        && leases.isLast()
+        && leases.isLastRelay()
         && leases.canSend()
-        && pause(QUERY_INTERVAL)) {
+        && sleepUnlessEnded(QUERY_INTERVAL)) {
       emptied.addAll(findEmptyLanes());
       long now = clock.nanos();
       long before = confirms;
@@ -132,8 +132,9 @@ final class RelayDrain {
         sentAt = now;
         answered = producer.watchOpenSends();
       }
-      boolean confirmsWouldBeLate = end - now < 2 * confirmDelay;
-      if (confirmsWouldBeLate || (now - progressAt > Destination.STALLED_AFTER && hasFailures())) {
+      boolean confirmsWouldBeLate = deadlineNanos - now < 2 * confirmDelay;
+      if (confirmsWouldBeLate
+          || (now - progressAt > Destination.STALLED_AFTER_NANOS && hasFailures())) {
         return;
       }
     }
@@ -141,13 +142,16 @@ final class RelayDrain {
 
   private List<Integer> findEmptyLanes() {
     List<Integer> kept =
-        IntStream.range(0, lanes.size()).filter(lane -> lanes.get(lane).isKept()).boxed().toList();
-    List<Integer> ready = store.findLanesWithRows(relay);
+        IntStream.range(0, lanes.size())
+            .filter(lane -> lanes.get(lane).isLeasedAndNotReleasing())
+            .boxed()
+            .toList();
+    List<Integer> ready = store.findLanesWithRows(relayId);
     return kept.stream().filter(lane -> !ready.contains(lane)).toList();
   }
 
   private long countConfirms() {
-    return lanes.stream().mapToLong(RelayLane::confirms).sum();
+    return lanes.stream().mapToLong(RelayLane::confirmCount).sum();
   }
 
   /** Silence alone is no failure: the first send of a process may take seconds. */
@@ -156,16 +160,17 @@ final class RelayDrain {
         || relayLog.recentFailure().isPresent()
         || lanes.stream()
             .flatMap(lane -> lane.stalls().stream())
-            .anyMatch(stall -> stall.explainedBy(producer).cause() != null);
+            .anyMatch(stall -> stall.withCauseFrom(producer).cause() != null);
   }
 
   /** Warns if rows stay in an outbox that has no other relay. */
   void reportRemainingRows(Duration timeLeft) {
-    if (wasEmpty) {
+    if (outboxWasEmpty) {
       return;
     }
     Duration timeout = Collections.max(List.of(timeLeft, MIN_COUNT_TIMEOUT));
-    long rows = callWithin(timeout, this::countRowsWithoutRelay).orElse(leases.isLast() ? -1L : 0L);
+    long rows =
+        callWithin(timeout, this::countRowsWithoutRelay).orElse(leases.isLastRelay() ? -1L : 0L);
     if (rows != 0) {
       log.warn(
           "The last relay of outbox {} has closed. Messages that stay in it until a relay runs"
@@ -179,14 +184,14 @@ final class RelayDrain {
 
   /** Relays that close together have each counted on the other, so the store is asked again. */
   private long countRowsWithoutRelay() {
-    boolean last = leases.isLast() || leases.checkIfPeersHaveLeft();
+    boolean last = leases.isLastRelay() || leases.checkIfPeersHaveLeft();
     return last ? store.countPending(MAX_COUNTED).rows() : 0;
   }
 
   /** Waits until the condition holds; returns false if the time for draining ends first. */
   private boolean awaitCondition(BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
-      if (!pause(CHECK_INTERVAL)) {
+      if (!sleepUnlessEnded(CHECK_INTERVAL)) {
         return false;
       }
     }
@@ -194,9 +199,9 @@ final class RelayDrain {
   }
 
   /** Sleeps for this time; returns false if the time for draining has ended. */
-  private boolean pause(Duration length) {
+  private boolean sleepUnlessEnded(Duration length) {
     try {
-      return !machine.await(over, length);
+      return !machine.await(drainEnded, length);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       return false;
@@ -205,11 +210,11 @@ final class RelayDrain {
 
   private <T> Optional<T> callWithin(Duration timeout, Supplier<T> call) {
     try {
-      return Optional.of(machine.get(CompletableFuture.supplyAsync(call, thread), timeout));
+      return Optional.of(machine.get(CompletableFuture.supplyAsync(call, storeExecutor), timeout));
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException failure) {
-      log.debug("Relay {} of outbox {} goes on closing", relay, store.name(), failure);
+      log.debug("Relay {} of outbox {} goes on closing", relayId, store.name(), failure);
     }
     return Optional.empty();
   }

@@ -66,10 +66,10 @@ public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** The most threads that block for a destination; further destinations wait for a thread. */
-  private static final int MOST_WAITING = 512;
+  private static final int MAX_SENDER_THREADS = 512;
 
   /** How often per lease duration the relay checks whether its leases have expired. */
-  private static final int EXPIRY_CHECKS = 10;
+  private static final int EXPIRY_CHECKS_PER_LEASE = 10;
 
   /** How long the thread of a periodic call of the store outlives that call. */
   private static final long PERIODIC_IDLE_MILLIS = 20;
@@ -79,15 +79,15 @@ public final class RelayEngine implements AutoCloseable {
   private final Transport transport;
   private final Duration lease;
   private final Duration warnAfter;
-  private final String relay;
+  private final String relayId;
   private final Machine machine;
   private final SteadyClock clock;
-  private final ThreadPoolExecutor tasks;
-  private final ExecutorService renewer;
+  private final ThreadPoolExecutor lanePool;
+  private final ExecutorService leaseRenewer;
   private final ScheduledExecutorService timer;
   private final ThreadPoolExecutor periodicCalls;
-  private final ExecutorService poller;
-  private final ThreadPoolExecutor senders;
+  private final ExecutorService readerExecutor;
+  private final ThreadPoolExecutor senderPool;
   private final OutboxMeters meters;
   private final RelayHold hold;
   private final RelayStore relayStore;
@@ -96,16 +96,16 @@ public final class RelayEngine implements AutoCloseable {
   private final BrokerContact contact;
   private final RelayLog relayLog;
   private final RelayReader reader;
-  private final DueReleases due;
-  private final PendingCounts counts;
-  private final RouteProbes probes;
-  private final AtomicBoolean probing = new AtomicBoolean();
+  private final DueReleases dueReleases;
+  private final PendingCounts pendingCounts;
+  private final RouteProbes routeProbes;
+  private final AtomicBoolean probeRunning = new AtomicBoolean();
   private final RelayLeases leases;
   private final List<RelayLane> lanes = new ArrayList<>();
   private final OncePerMinute warnings = new OncePerMinute();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
-  private @Nullable Listening listening;
+  private @Nullable Listening appendListener;
 
   private RelayEngine(RelaySettings settings, RelayProducer producer) {
     this.store = settings.store();
@@ -115,41 +115,43 @@ public final class RelayEngine implements AutoCloseable {
     this.warnAfter = settings.warnAfter();
     this.machine = settings.producer().broker().machine();
     this.clock = machine.clock();
-    this.relay = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
-    this.tasks = machine.pool(settings.threads(), threadsNamed("lane"), new DiscardPolicy());
-    this.renewer = machine.pool(1, threadsNamed("leases"), new DiscardPolicy());
+    this.relayId = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
+    this.lanePool = machine.pool(settings.threads(), threadsNamed("lane"), new DiscardPolicy());
+    this.leaseRenewer = machine.pool(1, threadsNamed("leases"), new DiscardPolicy());
     this.timer = machine.timer(threadsNamed("timer"), true);
     // Twice the calls, since a thread that is ending still counts.
     this.periodicCalls = machine.pool(4, threadsNamed("periodic"), new DiscardPolicy());
     periodicCalls.setKeepAliveTime(PERIODIC_IDLE_MILLIS, TimeUnit.MILLISECONDS);
-    this.due = new DueReleases(store, clock::nanos);
+    this.dueReleases = new DueReleases(store, clock::nanos);
 
-    this.counts = new PendingCounts(store, clock::nanos);
-    this.probes = new RouteProbes(store, this::canProbe);
-    this.poller = machine.pool(1, threadsNamed("reader"), new DiscardPolicy());
+    this.pendingCounts = new PendingCounts(store, clock::nanos);
+    this.routeProbes = new RouteProbes(store, this::canProbe);
+    this.readerExecutor = machine.pool(1, threadsNamed("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), store.name());
-    this.senders =
-        machine.pool(MOST_WAITING, threadsNamed("sender"), (late, closedPool) -> late.run());
+    this.senderPool =
+        machine.pool(MAX_SENDER_THREADS, threadsNamed("sender"), (late, closedPool) -> late.run());
     this.hold = new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
 
     this.relayStore = new StoreAdapter(store);
     this.relayLog = new RelayLog(store.name(), clock::nanos);
-    this.pace = new ReadPace(settings.leastPause(), clock.nanos());
+    this.pace = new ReadPace(settings.minPollPause(), clock.nanos());
     ConfirmedNumbers numbers = new ConfirmedNumbers(relayStore, clock::nanos);
     RowSender sender = new RowSender(store, settings.producer(), producer, numbers);
     this.destinations = createDestinations(settings, sender);
-    this.contact = new BrokerContact(settings.producer().broker(), senders, lease, clock.nanos());
+    this.contact =
+        new BrokerContact(settings.producer().broker(), senderPool, lease, clock.nanos());
     LeaseTerm term = new LeaseTerm(clock::nanos);
     RelayMemory memory = new RelayMemory(producer);
     RowAttempts attempts = new RowAttempts(sender, destinations, contact, relayLog, clock::nanos);
-    BatchedDeletes deletes = new BatchedDeletes(numbers, tasks, clock::nanos, pace::recordDeletion);
-    SharedThread shared = new SharedThread(tasks, this::schedule, clock::nanos);
-    LaneThreads separate = new LaneThreads(tasks, senders);
+    BatchedDeletes deletes =
+        new BatchedDeletes(numbers, lanePool, clock::nanos, pace::recordDeletion);
+    SharedThread shared = new SharedThread(lanePool, this::schedule, clock::nanos);
+    LaneThreads separate = new LaneThreads(lanePool, senderPool);
     // A destination may block the shared thread, so that must not be the only one of the lanes.
     LaneThreads steady =
         settings.threads() == 1
             ? separate
-            : new LaneThreads(shared.withFallback(tasks), shared.withFallback(senders));
+            : new LaneThreads(shared.withFallback(lanePool), shared.withFallback(senderPool));
     for (int lane = 0; lane < store.lanes(); lane++) {
       lanes.add(
           new RelayLane(
@@ -170,7 +172,7 @@ public final class RelayEngine implements AutoCloseable {
     }
     this.leases =
         new RelayLeases(
-            relay,
+            relayId,
             relayStore,
             lease,
             machine,
@@ -191,21 +193,21 @@ public final class RelayEngine implements AutoCloseable {
   private Destinations createDestinations(RelaySettings settings, RowSender sender) {
     return new Destinations(
         topic -> {
-          hold.admit(topic);
+          hold.admitTopic(topic);
           int count = settings.producer().lanesOf(topic);
           transport.prepareWithdrawableSends(topic, count);
           return count;
         },
         settings.retry(),
         machine.random(),
-        senders,
+        senderPool,
         sender::sendNow,
         () -> lanes.forEach(RelayLane::assignDestinations),
         clock::nanos);
   }
 
   private ThreadFactory threadsNamed(String what) {
-    return Threads.daemons("bowline-outbox-" + what + "-" + store.name());
+    return Threads.daemonFactory("bowline-outbox-" + what + "-" + store.name());
   }
 
   /** Opens the producer and starts the threads. */
@@ -219,21 +221,23 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void start() {
-    meters.registerGauge("rows", "messages", () -> counts.last().rows());
-    meters.registerGauge("oldest", "seconds", () -> counts.last().oldest().toMillis() / 1_000.0);
-    meters.registerGauge("keys.parked", "keys", () -> counts.last().parked());
-    meters.registerGauge("scheduled", "messages", due::count);
-    meters.registerGauge("overdue", "seconds", () -> due.overdue().toMillis() / 1_000.0);
+    meters.registerGauge("rows", "messages", () -> pendingCounts.lastCount().rows());
+    meters.registerGauge(
+        "oldest", "seconds", () -> pendingCounts.lastCount().oldest().toMillis() / 1_000.0);
+    meters.registerGauge("keys.parked", "keys", () -> pendingCounts.lastCount().parked());
+    meters.registerGauge("scheduled", "messages", dueReleases::scheduledCount);
+    meters.registerGauge("overdue", "seconds", () -> dueReleases.overdue().toMillis() / 1_000.0);
     meters.registerGauge("on.hold", null, () -> hold.isOnHold() ? 1 : 0);
-    listening = store.listen(this::expectRows);
-    meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(listening));
-    renewer.execute(leases::run);
-    poller.execute(() -> reader.run(relayLog::logReadFailure));
+    appendListener = store.listen(this::onRowsAppended);
+    meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(appendListener));
+    leaseRenewer.execute(leases::run);
+    readerExecutor.execute(() -> reader.run(relayLog::logReadFailure));
     var unusedExpiries =
-        Threads.repeat(timer, lease.dividedBy(EXPIRY_CHECKS), leases::withdrawSendsIfExpired);
-    repeatCall(this::releaseDue, DueReleases.PAUSE);
+        Threads.repeat(
+            timer, lease.dividedBy(EXPIRY_CHECKS_PER_LEASE), leases::withdrawSendsIfExpired);
+    repeatCall(this::releaseDue, DueReleases.IDLE_PAUSE);
     repeatCall(this::countPending, OutboxRelay.COUNTED_EVERY);
-    log.info("Relay {} of outbox {} started", relay, store.name());
+    log.info("Relay {} of outbox {} started", relayId, store.name());
   }
 
   private void schedule(Runnable task, long delayNanos) {
@@ -272,7 +276,7 @@ public final class RelayEngine implements AutoCloseable {
     reader.wake();
   }
 
-  private void expectRows() {
+  private void onRowsAppended() {
     if (pace.recordAppend()) {
       reader.wake();
     }
@@ -288,8 +292,10 @@ public final class RelayEngine implements AutoCloseable {
    */
   private void countPending() {
     try {
-      if (counts.count().parked() > 0 && canProbe() && probing.compareAndSet(false, true)) {
-        senders.execute(this::probeRoutes);
+      if (pendingCounts.count().parked() > 0
+          && canProbe()
+          && probeRunning.compareAndSet(false, true)) {
+        senderPool.execute(this::probeRoutes);
       }
     } catch (RuntimeException | Error failure) {
       relayLog.logReadFailure(failure);
@@ -298,12 +304,12 @@ public final class RelayEngine implements AutoCloseable {
 
   /** Whether this relay probes missing routes, which only the owner of lane 0 does. */
   private boolean canProbe() {
-    return !closing && lanes.get(0).isKept();
+    return !closing && lanes.get(0).isLeasedAndNotReleasing();
   }
 
   private void probeRoutes() {
     try {
-      probes.probeRoutes();
+      routeProbes.probeRoutes();
     } catch (RuntimeException | Error failure) {
       if (warnings.allows("probe")) {
         log.warn(
@@ -312,13 +318,13 @@ public final class RelayEngine implements AutoCloseable {
             failure);
       }
     } finally {
-      probing.set(false);
+      probeRunning.set(false);
     }
   }
 
   private void releaseDue() {
-    while (!closing && due.release()) {
-      expectRows();
+    while (!closing && dueReleases.releaseBatch()) {
+      onRowsAppended();
     }
   }
 
@@ -326,32 +332,32 @@ public final class RelayEngine implements AutoCloseable {
     if (closed.get()) {
       return;
     }
-    log.info("Relay {} of outbox {} retries everything now", relay, store.name());
+    log.info("Relay {} of outbox {} retries everything now", relayId, store.name());
     producer.retryNow();
     contact.retryNow();
     destinations.retryNow();
     lanes.forEach(RelayLane::retryNow);
-    expectRows();
+    onRowsAppended();
     leases.renewNow();
   }
 
   public OutboxHealth health() {
-    Pending pending = counts.last();
+    Pending pending = pendingCounts.lastCount();
     if (closed.get()) {
       return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
     }
     List<Stall> stalls =
         lanes.stream()
             .flatMap(lane -> lane.stalls().stream())
-            .map(stall -> stall.explainedBy(producer))
+            .map(stall -> stall.withCauseFrom(producer))
             .toList();
-    List<String> stalled = new ArrayList<>(Stall.reasons(stalls, warnAfter, clock.nanos()));
-    stalled.addAll(due.reasons(warnAfter));
-    counts.trouble().ifPresent(stalled::add);
-    leases.trouble().ifPresent(stalled::add);
+    List<String> stalled = new ArrayList<>(Stall.healthProblems(stalls, warnAfter, clock.nanos()));
+    stalled.addAll(dueReleases.healthProblems(warnAfter));
+    pendingCounts.healthProblem().ifPresent(stalled::add);
+    leases.healthProblem().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
     stalled.addAll(AtRisk.of(transport));
-    contact.trouble().ifPresent(why -> stalled.add(0, why));
+    contact.reasonToLeaveLanes().ifPresent(why -> stalled.add(0, why));
     hold.reason().ifPresent(why -> stalled.add(0, why));
     if (leases.isStarting()) {
       stalled.add("The relay is starting, and waits for the first answer of the store");
@@ -362,7 +368,7 @@ public final class RelayEngine implements AutoCloseable {
   /** The health of a relay that is not closed. */
   static OutboxHealth health(
       Pending pending,
-      Duration oldestAtMost,
+      Duration warnAfter,
       boolean renewed,
       Optional<String> failure,
       List<String> stalls) {
@@ -377,7 +383,7 @@ public final class RelayEngine implements AutoCloseable {
                 "Messages could not be read, or deleted after they were sent, within the last"
                     + " minute: "
                     + what));
-    if (pending.oldest().compareTo(oldestAtMost) > 0) {
+    if (pending.oldest().compareTo(warnAfter) > 0) {
       reasons.add(
           Plural.of(pending.rows(), "message waits", "messages wait")
               + ", the oldest for "
@@ -410,7 +416,7 @@ public final class RelayEngine implements AutoCloseable {
     ExecutorService closer = machine.pool(1, threadsNamed("closing"), new DiscardPolicy());
     RelayDrain drain =
         new RelayDrain(
-            relay,
+            relayId,
             machine,
             clock,
             closer,
@@ -422,8 +428,8 @@ public final class RelayEngine implements AutoCloseable {
             lanes);
     drain.await(timeout);
     leases.beginClosing();
-    if (listening != null) {
-      listening.close();
+    if (appendListener != null) {
+      appendListener.close();
     }
     boolean all = endLanesAndWait(timeUntil(end));
     reader.stop(); // after the lanes, since the reader restarts failed deletions
@@ -431,34 +437,35 @@ public final class RelayEngine implements AutoCloseable {
     timer.shutdown();
     periodicCalls.shutdown();
     leases.stop();
-    renewer.shutdown();
-    awaitEnd(renewer, end); // so that no running renewal takes a lane after all were returned
+    leaseRenewer.shutdown();
+    awaitPoolShutdown(
+        leaseRenewer, end); // so that no running renewal takes a lane after all were returned
     producer.withdrawSends(); // the next relay sends these messages
     // Before the producer closes, whose watermarks may wait for an offline topic.
-    deregister();
+    deregisterRelay();
     producer.close(timeUntil(end));
-    tasks.shutdown();
-    poller.shutdown();
-    senders.shutdown();
+    lanePool.shutdown();
+    readerExecutor.shutdown();
+    senderPool.shutdown();
     drain.reportRemainingRows(timeUntil(end));
     closer.shutdown();
-    awaitEnd(closer, end);
-    awaitEnd(tasks, end);
-    awaitEnd(poller, end);
-    awaitEnd(periodicCalls, end);
+    awaitPoolShutdown(closer, end);
+    awaitPoolShutdown(lanePool, end);
+    awaitPoolShutdown(readerExecutor, end);
+    awaitPoolShutdown(periodicCalls, end);
     meters.close();
-    log.info("Relay {} of outbox {} closed", relay, store.name());
+    log.info("Relay {} of outbox {} closed", relayId, store.name());
     return all;
   }
 
-  private Duration timeUntil(long end) {
-    return Duration.ofNanos(Math.max(0, end - clock.nanos()));
+  private Duration timeUntil(long deadlineNanos) {
+    return Duration.ofNanos(Math.max(0, deadlineNanos - clock.nanos()));
   }
 
-  private void awaitEnd(ExecutorService pool, long end) {
+  private void awaitPoolShutdown(ExecutorService pool, long deadlineNanos) {
     try {
-      boolean ended = pool.awaitTermination(end - clock.nanos(), TimeUnit.NANOSECONDS);
-      log.debug("Relay {} of outbox {} ended {}: {}", relay, store.name(), pool, ended);
+      boolean ended = pool.awaitTermination(deadlineNanos - clock.nanos(), TimeUnit.NANOSECONDS);
+      log.debug("Relay {} of outbox {} ended {}: {}", relayId, store.name(), pool, ended);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -477,19 +484,19 @@ public final class RelayEngine implements AutoCloseable {
       log.warn(
           "Relay {} of outbox {} closes with messages in flight: they stay in the outbox, and may"
               + " be sent twice",
-          relay,
+          relayId,
           store.name());
       return false;
     }
   }
 
-  private void deregister() {
+  private void deregisterRelay() {
     try {
-      relayStore.deregister(relay);
+      relayStore.deregister(relayId);
     } catch (RuntimeException failure) {
       log.warn(
           "The lanes of relay {} of outbox {} could not be released; their leases end within {}",
-          relay,
+          relayId,
           store.name(),
           lease,
           failure);

@@ -16,5 +16,5 @@ public record RelaySettings(
     int threads,
     Duration warnAfter,
     Retry retry,
-    Duration leastPause,
+    Duration minPollPause,
     @Nullable MeterRegistry registry) {}

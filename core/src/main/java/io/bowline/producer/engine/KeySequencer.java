@@ -23,19 +23,19 @@ final class KeySequencer {
    * The number of locks. Two keys that share one wait for each other's numbers, and for nothing
    * else.
    */
-  private static final int STRIPES = 1_024;
+  private static final int LOCK_STRIPE_COUNT = 1_024;
 
-  private static final String BUSY =
+  private static final String KEY_BUSY_REASON =
       "other messages of its key were waiting for their sequence numbers";
-  private static final String NO_NUMBER = "no sequence number could be assigned to it";
-  private static final String INTERRUPTED =
+  private static final String NO_NUMBER_REASON = "no sequence number could be assigned to it";
+  private static final String INTERRUPTED_REASON =
       "its thread was interrupted before a sequence number was assigned";
 
   private final KeySequences sequences;
   private final String source;
   private final SendAdmission admission;
   private final SendOutcomes<LaneSend> outcomes;
-  private final ReentrantLock[] stripes = new ReentrantLock[STRIPES];
+  private final ReentrantLock[] lockStripes = new ReentrantLock[LOCK_STRIPE_COUNT];
 
   KeySequencer(
       KeySequences sequences,
@@ -46,8 +46,8 @@ final class KeySequencer {
     this.source = source;
     this.admission = admission;
     this.outcomes = outcomes;
-    for (int i = 0; i < STRIPES; i++) {
-      stripes[i] = new ReentrantLock();
+    for (int i = 0; i < LOCK_STRIPE_COUNT; i++) {
+      lockStripes[i] = new ReentrantLock();
     }
   }
 
@@ -57,20 +57,21 @@ final class KeySequencer {
    *
    * @param start when the caller began to wait
    */
-  boolean offer(List<LaneSend> sends, long start, Consumer<List<LaneSend>> toLanes) {
+  boolean numberAndOffer(List<LaneSend> sends, long start, Consumer<List<LaneSend>> toLanes) {
     BitSet held = new BitSet();
     try {
-      boolean locked = lock(stripesOf(sends), held, start);
-      boolean numbered = locked ? number(sends, start) : reject(sends, BUSY, null);
+      boolean locked = tryLockStripes(stripesOf(sends), held, start);
+      boolean numbered =
+          locked ? assignKeyNumbers(sends, start) : rejectAll(sends, KEY_BUSY_REASON, null);
       if (numbered) {
         toLanes.accept(sends);
       }
       return numbered;
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      return reject(sends, INTERRUPTED, null);
+      return rejectAll(sends, INTERRUPTED_REASON, null);
     } finally {
-      held.stream().forEach(stripe -> stripes[stripe].unlock());
+      held.stream().forEach(stripe -> lockStripes[stripe].unlock());
     }
   }
 
@@ -79,17 +80,20 @@ final class KeySequencer {
     for (LaneSend send : sends) {
       if (send.key != null) {
         needed.set(
-            Math.floorMod(31 * send.message.topic().hashCode() + send.key.hashCode(), STRIPES));
+            Math.floorMod(
+                31 * send.message.topic().hashCode() + send.key.hashCode(), LOCK_STRIPE_COUNT));
       }
     }
     return needed;
   }
 
   /** Locks in ascending order, so that two batches cannot deadlock; false if that took too long. */
-  private boolean lock(BitSet needed, BitSet held, long start) throws InterruptedException {
+  private boolean tryLockStripes(BitSet needed, BitSet held, long start)
+      throws InterruptedException {
     for (int stripe = needed.nextSetBit(0); stripe >= 0; stripe = needed.nextSetBit(stripe + 1)) {
-      long left = SteadyClock.nanos(admission.left(start));
-      if (!stripes[stripe].tryLock() && !stripes[stripe].tryLock(left, TimeUnit.NANOSECONDS)) {
+      long left = SteadyClock.nanos(admission.remainingBlockTime(start));
+      if (!lockStripes[stripe].tryLock()
+          && !lockStripes[stripe].tryLock(left, TimeUnit.NANOSECONDS)) {
         return false;
       }
       held.set(stripe);
@@ -97,7 +101,7 @@ final class KeySequencer {
     return true;
   }
 
-  private boolean number(List<LaneSend> sends, long start) {
+  private boolean assignKeyNumbers(List<LaneSend> sends, long start) {
     List<LaneSend> keyed = new ArrayList<>(sends.size());
     List<SequenceKey> keys = new ArrayList<>(sends.size());
     for (LaneSend send : sends) {
@@ -108,19 +112,21 @@ final class KeySequencer {
     }
     try {
       List<Long> numbers =
-          keys.isEmpty() ? List.of() : sequences.next(source, keys, admission.left(start));
-      checked(numbers, keys.size());
+          keys.isEmpty()
+              ? List.of()
+              : sequences.next(source, keys, admission.remainingBlockTime(start));
+      requireValidNumbers(numbers, keys.size());
       boolean again = !numbers.isEmpty() && sequences.again();
       for (int i = 0; i < numbers.size(); i++) {
-        keyed.get(i).assign(numbers.get(i), again);
+        keyed.get(i).setAssignedKeyNumber(numbers.get(i), again);
       }
       return true;
     } catch (RuntimeException failed) {
-      return reject(sends, NO_NUMBER, failed);
+      return rejectAll(sends, NO_NUMBER_REASON, failed);
     }
   }
 
-  private static void checked(List<Long> numbers, int count) {
+  private static void requireValidNumbers(List<Long> numbers, int count) {
     if (numbers.size() != count || numbers.stream().anyMatch(number -> number < 1)) {
       throw new IllegalStateException(
           "a store of key sequences answered "
@@ -131,8 +137,8 @@ final class KeySequencer {
     }
   }
 
-  private boolean reject(List<LaneSend> sends, String why, @Nullable Throwable cause) {
-    sends.forEach(send -> outcomes.rejected(send, why, cause));
+  private boolean rejectAll(List<LaneSend> sends, String why, @Nullable Throwable cause) {
+    sends.forEach(send -> outcomes.endAsRejected(send, why, cause));
     return false;
   }
 }

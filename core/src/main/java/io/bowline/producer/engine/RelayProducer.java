@@ -23,10 +23,10 @@ public interface RelayProducer {
    * A message with the number of its key.
    *
    * @param number 0 if it has no key, or if its outbox does not number keys
-   * @param again whether it was sent under that number before
-   * @param place null unless it is part of a run
+   * @param isResend whether it was sent under that number before
+   * @param placeInRun null unless it is part of a run
    */
-  record Numbered(Message message, long number, boolean again, @Nullable RunPlace place) {}
+  record Numbered(Message message, long number, boolean isResend, @Nullable RunPlace placeInRun) {}
 
   /**
    * A message that the producer has taken.
@@ -37,10 +37,10 @@ public interface RelayProducer {
   record Started(SendFuture result, boolean numberChecked) {}
 
   /** Whether the messages of a {@linkplain RunPlace run} can be in flight together. */
-  boolean sendsRuns();
+  boolean canPipelineRuns();
 
   /** The sequence in which this producer numbers the messages of a lane. */
-  SentChain chain(String topic, int lane);
+  SentChain sentChainOf(String topic, int lane);
 
   /** Called before the first run of a lane. May wait for the broker. */
   void prepareRuns(String topic, int lane);

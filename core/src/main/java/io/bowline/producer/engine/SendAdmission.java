@@ -20,7 +20,7 @@ final class SendAdmission {
   /** How often a caller that waits for a blocked broker checks whether the producer is closed. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
-  private static final Refusal CLOSED = new Refusal("the producer is closed", false);
+  private static final Refusal CLOSED_REFUSAL = new Refusal("the producer is closed", false);
 
   private final BrokerState broker;
   private final SendWindow window;
@@ -31,9 +31,9 @@ final class SendAdmission {
   /**
    * Why a message was not admitted.
    *
-   * @param ofLane whether messages of other lanes may still find room
+   * @param affectsOnlyLane whether messages of other lanes may still find room
    */
-  record Refusal(String why, boolean ofLane) {}
+  record Refusal(String reason, boolean affectsOnlyLane) {}
 
   SendAdmission(
       BrokerState broker,
@@ -52,29 +52,29 @@ final class SendAdmission {
    * Takes a place in the window, and waits for it within {@code maxBlock} since the start; null if
    * it succeeded, otherwise the reason.
    */
-  @Nullable Refusal enter(LaneSend send, long start) throws InterruptedException {
+  @Nullable Refusal enterWindow(LaneSend send, long start) throws InterruptedException {
     if (enterNow(send)) {
       return null;
     }
-    if (window.closed()) {
-      return CLOSED;
+    if (window.isClosed()) {
+      return CLOSED_REFUSAL;
     }
     long began = clock.nanos();
     try {
       if (!awaitBroker(start)) {
-        return brokerBlocked();
+        return brokerBlockedRefusal();
       }
       WindowShare share = send.share();
-      SendWindow.Entry entry = window.enter(share, send.size, left(start));
-      return entered(send, entry) ? null : refusal(entry, share);
+      SendWindow.Entry entry = window.enter(share, send.size, remainingBlockTime(start));
+      return applyWindowEntry(send, entry) ? null : windowRefusal(entry, share);
     } finally {
-      meters.waited(clock.nanos() - began);
+      meters.recordWindowWait(clock.nanos() - began);
     }
   }
 
   /** Takes a place in the window if that needs no wait, and returns whether it did. */
   private boolean enterNow(LaneSend send) {
-    return !broker.blocked() && entered(send, window.tryEnter(send.share(), send.size));
+    return !broker.blocked() && applyWindowEntry(send, window.tryEnter(send.share(), send.size));
   }
 
   /** Takes places for the first messages, as far as that needs no wait; returns how many. */
@@ -86,9 +86,9 @@ final class SendAdmission {
     return entered;
   }
 
-  private static boolean entered(LaneSend send, SendWindow.Entry entry) {
-    send.reserved = entry == SendWindow.Entry.RESERVED;
-    return entry.isIn();
+  private static boolean applyWindowEntry(LaneSend send, SendWindow.Entry entry) {
+    send.usesWindowReserve = entry == SendWindow.Entry.RESERVED;
+    return entry.hasEntered();
   }
 
   /** Waits until a topic can be looked up; null if it can, otherwise the reason. */
@@ -96,16 +96,16 @@ final class SendAdmission {
     if (broker.blocked()) {
       long began = clock.nanos();
       boolean open = awaitBroker(start);
-      meters.waited(clock.nanos() - began);
+      meters.recordWindowWait(clock.nanos() - began);
       if (!open) {
-        return brokerBlocked();
+        return brokerBlockedRefusal();
       }
     }
-    return window.closed() ? CLOSED : null;
+    return window.isClosed() ? CLOSED_REFUSAL : null;
   }
 
   /** What is left of {@code maxBlock} since the start. */
-  Duration left(long start) {
+  Duration remainingBlockTime(long start) {
     Duration left = settings.maxBlock().minusNanos(clock.nanos() - start);
     return left.isNegative() ? Duration.ZERO : left;
   }
@@ -114,8 +114,8 @@ final class SendAdmission {
    * Whether the broker accepts messages in time; also true if the producer was closed meanwhile.
    */
   private boolean awaitBroker(long start) throws InterruptedException {
-    while (!window.closed()) {
-      Duration left = left(start);
+    while (!window.isClosed()) {
+      Duration left = remainingBlockTime(start);
       boolean last = left.compareTo(CHECK_INTERVAL) <= 0;
       if (broker.awaitUnblocked(last ? left : CHECK_INTERVAL)) {
         return true;
@@ -127,9 +127,9 @@ final class SendAdmission {
     return true;
   }
 
-  private Refusal refusal(SendWindow.Entry entry, WindowShare share) {
+  private Refusal windowRefusal(SendWindow.Entry entry, WindowShare share) {
     if (entry == SendWindow.Entry.CLOSED) {
-      return CLOSED;
+      return CLOSED_REFUSAL;
     }
     boolean ofLane = entry == SendWindow.Entry.SHARE_FULL;
     return new Refusal(
@@ -145,7 +145,7 @@ final class SendAdmission {
         ofLane);
   }
 
-  private Refusal brokerBlocked() {
+  private Refusal brokerBlockedRefusal() {
     return new Refusal(
         "the broker took no messages for "
             + settings.maxBlock()

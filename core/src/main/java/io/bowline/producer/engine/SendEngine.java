@@ -61,14 +61,14 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private final Connected broker;
 
   /** Without a limit of its own, a window holds at most the heap's size divided by this number. */
-  private static final int PART_OF_HEAP = 32;
+  private static final int WINDOW_HEAP_DIVISOR = 32;
 
   /**
    * The remembered keys take at most the heap's size divided by this number, and at most 16 MiB.
    */
-  private static final int KEYS_PART_OF_HEAP = 64;
+  private static final int KEY_MEMORY_HEAP_DIVISOR = 64;
 
-  private static final long MOST_KEY_BYTES = 16L << 20;
+  private static final long MAX_KEY_MEMORY_BYTES = 16L << 20;
 
   private final ProducerSettings settings;
   private final SteadyClock clock;
@@ -76,7 +76,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private final SendMeters meters;
   private final SendFactory factory;
   private final SendOutcomes<LaneSend> outcomes;
-  private final List<MemoryBudget.Share> shares = new CopyOnWriteArrayList<>();
+  private final List<MemoryBudget.Share> memoryShares = new CopyOnWriteArrayList<>();
   private final TopicLanes topics;
   private final SendEntrance entrance;
   private final SendProgress progress;
@@ -87,7 +87,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
    * The flag that all sends of a relay since its last withdrawal share, including those that wait
    * for room.
    */
-  private volatile AtomicBoolean withdrawn = new AtomicBoolean();
+  private volatile AtomicBoolean withdrawalFlag = new AtomicBoolean();
 
   public SendEngine(
       Connected broker,
@@ -104,13 +104,16 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     long bytes = settings.window().bytes();
     MemoryBudget budget = broker.state().memory();
     MemoryBudget.Share memory =
-        settings.windowBytesFixed() ? budget.fixed(bytes) : budget.share(bytes, PART_OF_HEAP);
+        settings.windowBytesSetByUser()
+            ? budget.fixedShare(bytes)
+            : budget.share(bytes, WINDOW_HEAP_DIVISOR);
     outcomes =
-        new SendOutcomes<>(settings.window().messages(), memory::bytes, threads, clock, meters);
-    meters.inFlight(outcomes.window::messages, outcomes.window::bytes);
-    meters.window(settings.window().messages(), memory::bytes);
-    ProducerSettings.SentTo sent = settings.sent();
-    meters.purgeLag(() -> Purging.lagSeconds(sent == null ? null : sent.log()));
+        new SendOutcomes<>(
+            settings.window().messages(), memory::currentLimitBytes, threads, clock, meters);
+    meters.registerInFlightGauges(outcomes.window::messages, outcomes.window::bytes);
+    meters.registerWindowGauges(settings.window().messages(), memory::currentLimitBytes);
+    ProducerSettings.SentTo sent = settings.sentLogSettings();
+    meters.registerPurgeLagGauge(() -> Purging.lagSeconds(sent == null ? null : sent.log()));
     SendAdmission admission =
         new SendAdmission(broker.state(), outcomes.window, clock, settings, meters);
     SendContext.Sender sender = new SendContext.Sender(broker.system(), settings.source());
@@ -118,10 +121,10 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
         new SendFactory(
             settings, clock, new SendObservations(broker.telemetry(), sender), outcomes);
     this.instance = instance;
-    MemoryBudget.Share ofKeys = budget.cacheShare(MOST_KEY_BYTES, KEYS_PART_OF_HEAP);
-    KeyMemory keys = new KeyMemory(ofKeys::bytes);
+    MemoryBudget.Share ofKeys = budget.cacheShare(MAX_KEY_MEMORY_BYTES, KEY_MEMORY_HEAP_DIVISOR);
+    KeyMemory keys = new KeyMemory(ofKeys::currentLimitBytes);
     topics = new TopicLanes(broker, settings, instance, outcomes, threads, keys);
-    topics.measure(meters);
+    topics.registerGauges(meters);
     KeySequences sequences = settings.sequences();
     KeySequencer sequencing =
         sequences == null
@@ -130,8 +133,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     entrance = new SendEntrance(topics, admission, outcomes, sequencing);
     progress = new SendProgress(settings, topics);
     progress.start();
-    count(memory, outcomes.window::heapBytes);
-    count(ofKeys, keys::bytes);
+    registerMemoryShare(memory, outcomes.window::heapBytes);
+    registerMemoryShare(ofKeys, keys::bytes);
     log.info("Producer {} opened, epoch {}", instance.source(), Long.toHexString(instance.epoch()));
   }
 
@@ -149,23 +152,23 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   @Override
   public Started send(Numbered message) {
     LaneSend send = factory.create(message.message());
-    send.assign(message.number(), message.again());
-    send.place = message.place();
-    send.withdrawn = withdrawn;
-    return started(send, message, !send.hasFailed() && entrance.enter(send));
+    send.setAssignedKeyNumber(message.number(), message.isResend());
+    send.placeInRun = message.placeInRun();
+    send.withdrawalFlag = withdrawalFlag;
+    return toStarted(send, message, !send.hasFailed() && entrance.enter(send));
   }
 
-  private static Started started(LaneSend send, Numbered message, boolean entered) {
-    return new Started(send.future(), entered && message.number() > 0 && !message.again());
+  private static Started toStarted(LaneSend send, Numbered message, boolean entered) {
+    return new Started(send.future(), entered && message.number() > 0 && !message.isResend());
   }
 
   @Override
-  public boolean sendsRuns() {
+  public boolean canPipelineRuns() {
     return broker.transport().keepsOrderAfterRefusal();
   }
 
   @Override
-  public SentChain chain(String topic, int lane) {
+  public SentChain sentChainOf(String topic, int lane) {
     return new SentChain(topic, lane, instance.source(), instance.epoch());
   }
 
@@ -195,7 +198,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
         && CurrentCall.readsFrom(broker.config().address().toString())) {
       throw new IllegalArgumentException(
           "Message %s is not sent: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
-              .formatted(UserText.shown(id, 200), message.topic()));
+              .formatted(UserText.truncateAndEscape(id, 200), message.topic()));
     }
   }
 
@@ -204,9 +207,9 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     if (settings.sequences() != null) {
       return List.of(); // its store of key sequences may make a message wait
     }
-    List<LaneSend> sends = factory.createNumbered(messages, withdrawn, clock.nanos());
+    List<LaneSend> sends = factory.createNumbered(messages, withdrawalFlag, clock.nanos());
     return IntStream.range(0, entrance.enterNow(sends, factory::startTimers))
-        .mapToObj(i -> started(sends.get(i), messages.get(i), true))
+        .mapToObj(i -> toStarted(sends.get(i), messages.get(i), true))
         .toList();
   }
 
@@ -217,10 +220,10 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   @Override
   public Optional<TransportException> lastFailure(String topic, int lane) {
-    return topics.lastFailure(topic, lane).or(this::lostConnection);
+    return topics.lastFailure(topic, lane).or(this::lostConnectionFailure);
   }
 
-  private Optional<TransportException> lostConnection() {
+  private Optional<TransportException> lostConnectionFailure() {
     return broker.state().away().stream()
         .findFirst()
         .map(
@@ -230,19 +233,19 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
         .map(why -> new TransportException(Verdict.UNKNOWN, why));
   }
 
-  private static CompletableFuture<?>[] completions(List<LaneSend> sends) {
+  private static CompletableFuture<?>[] completionFuturesOf(List<LaneSend> sends) {
     return sends.stream().map(LaneSend::completion).distinct().toArray(CompletableFuture<?>[]::new);
   }
 
-  private static List<SendResult> results(List<LaneSend> sends) {
+  private static List<SendResult> resultsOf(List<LaneSend> sends) {
     return sends.stream().map(LaneSend::result).toList();
   }
 
   @Override
   public List<String> flush(Duration timeout) {
-    List<LaneSend> open = outcomes.open();
+    List<LaneSend> open = outcomes.unresolvedSends();
     try {
-      CompletableFuture.allOf(completions(open))
+      CompletableFuture.allOf(completionFuturesOf(open))
           .get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
@@ -255,22 +258,23 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   @Override
   public LongSupplier reserveMemory(int partOfHeap, LongSupplier held) {
     MemoryBudget.Share share = broker.state().memory().share(Long.MAX_VALUE, partOfHeap);
-    count(share, held);
-    return share::bytes;
+    registerMemoryShare(share, held);
+    return share::currentLimitBytes;
   }
 
-  private void count(MemoryBudget.Share share, LongSupplier held) {
-    share.count(held);
-    shares.add(share);
+  private void registerMemoryShare(MemoryBudget.Share share, LongSupplier held) {
+    share.trackUsage(held);
+    memoryShares.add(share);
   }
 
   @Override
   public void withdrawSends() {
-    List<LaneSend> open = outcomes.open();
-    open.forEach(LaneSend::cancelLater); // first, or a run could be stored without its beginning
+    List<LaneSend> open = outcomes.unresolvedSends();
+    open.forEach(
+        LaneSend::cancelRestOfRun); // first, or a run could be stored without its beginning
     synchronized (this) {
-      withdrawn.set(true);
-      withdrawn = new AtomicBoolean();
+      withdrawalFlag.set(true);
+      withdrawalFlag = new AtomicBoolean();
     }
     if (!open.isEmpty()) {
       broker.transport().dropWithdrawnSends();
@@ -279,12 +283,12 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   @Override
   public BooleanSupplier watchOpenSends() {
-    return CompletableFuture.allOf(completions(outcomes.open()))::isDone;
+    return CompletableFuture.allOf(completionFuturesOf(outcomes.unresolvedSends()))::isDone;
   }
 
   @Override
   public void retryNow() {
-    threads.hurry();
+    threads.runRetriesNow();
   }
 
   @Override
@@ -295,17 +299,17 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   @Override
   public SendReport close(Duration timeout) {
     outcomes.window.close();
-    Set<LaneSend> closing = new LinkedHashSet<>(outcomes.open());
+    Set<LaneSend> closing = new LinkedHashSet<>(outcomes.unresolvedSends());
     boolean all = outcomes.window.awaitEmpty(timeout);
     List<LaneSend> rest = entrance.abandonAll();
     closing.addAll(rest);
-    progress.end(timeout.compareTo(CLOSING_GRACE) < 0 ? timeout : CLOSING_GRACE);
+    progress.writeLastReports(timeout.compareTo(CLOSING_GRACE) < 0 ? timeout : CLOSING_GRACE);
     topics.close();
     if (!all) {
       outcomes.window.awaitEmpty(CLOSING_GRACE);
     }
-    shares.forEach(MemoryBudget.Share::close);
-    SendReport report = outcomes.report(results(List.copyOf(closing)));
+    memoryShares.forEach(MemoryBudget.Share::close);
+    SendReport report = outcomes.report(resultsOf(List.copyOf(closing)));
     if (threads.close(TimeUnit.SECONDS.toNanos(5))) {
       meters.close();
       instance.end();

@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class SendEntrance {
   /** The most messages of a batch that pass together; also bounds how long a lane stays locked. */
-  private static final int LONGEST_RUN = KeySequences.MOST_AT_ONCE;
+  private static final int MAX_RUN_MESSAGES = KeySequences.MOST_AT_ONCE;
 
-  private static final int MOST_LOOKUPS = 3;
+  private static final int MAX_LOOKUP_ATTEMPTS = 3;
 
-  private static final Refusal EARLIER =
+  private static final Refusal EARLIER_MESSAGE_REFUSAL =
       new Refusal("an earlier message of its batch could not be taken", false);
-  private static final Refusal INTERRUPTED =
+  private static final Refusal INTERRUPTED_REFUSAL =
       new Refusal("its thread was interrupted before the message was handed over", false);
-  private static final String NO_LOOKUP = "its topic could not be looked up";
-  private static final String CLOSED = "the producer was closed meanwhile";
+  private static final String LOOKUP_FAILED_REASON = "its topic could not be looked up";
+  private static final String CLOSED_REASON = "the producer was closed meanwhile";
 
   private final TopicLanes topics;
   private final SendAdmission admission;
@@ -40,7 +40,7 @@ final class SendEntrance {
   private final SendChecks checks;
 
   /** Numbers the messages of keys from a store; null if lanes count these numbers themselves. */
-  private final @Nullable KeySequencer sequencing;
+  private final @Nullable KeySequencer keySequencer;
 
   private volatile boolean abandoning;
 
@@ -48,32 +48,33 @@ final class SendEntrance {
       TopicLanes topics,
       SendAdmission admission,
       SendOutcomes<LaneSend> outcomes,
-      @Nullable KeySequencer sequencing) {
+      @Nullable KeySequencer keySequencer) {
     this.topics = topics;
     this.admission = admission;
     this.outcomes = outcomes;
-    this.sequencing = sequencing;
+    this.keySequencer = keySequencer;
     checks = new SendChecks(topics);
   }
 
   /** Passes a message to its lane, or rejects it; returns whether it reached its lane. */
   boolean enter(LaneSend send) {
     try {
-      if (!findLane(send, send.began) || awaitRoom(send, send.began) != null) {
+      if (!findLane(send, send.startNanos) || awaitRoom(send, send.startNanos) != null) {
         return false;
       }
     } catch (TransportException unreachable) {
-      outcomes.notEntered(send, NO_LOOKUP, unreachable);
+      outcomes.rejectBeforeAdmission(send, LOOKUP_FAILED_REASON, unreachable);
       return false;
     }
-    outcomes.entered(send);
+    outcomes.registerInFlight(send);
     checks.start();
     if (abandoning) {
-      abandon(send);
+      abandonSend(send);
       return false;
     }
-    if (sequencing != null && send.key != null) {
-      return sequencing.offer(List.of(send), send.began, SendEntrance::offer);
+    if (keySequencer != null && send.key != null) {
+      return keySequencer.numberAndOffer(
+          List.of(send), send.startNanos, SendEntrance::offerToLanes);
     }
     send.lane().offer(send);
     return true;
@@ -92,13 +93,13 @@ final class SendEntrance {
    */
   int enterNow(List<LaneSend> sends, Consumer<LaneSend> admitted) {
     int routed = 0;
-    while (routed < sends.size() && topics.routeNow(sends.get(routed))) {
+    while (routed < sends.size() && topics.tryRouteWithoutLookup(sends.get(routed))) {
       routed++;
     }
     List<LaneSend> entered = sends.subList(0, admission.enterNow(sends.subList(0, routed)));
     entered.forEach(admitted);
-    if (begin(entered)) {
-      offer(entered);
+    if (registerUnlessClosing(entered)) {
+      offerToLanes(entered);
     }
     return entered.size();
   }
@@ -109,10 +110,10 @@ final class SendEntrance {
    * have passed; while it waits for room, all that have a place have.
    */
   private final class Batch {
-    private final long start;
+    private final long startNanos;
 
     /** The messages that have their lane, but no place in the window yet. */
-    private final List<LaneSend> run = new ArrayList<>();
+    private final List<LaneSend> pendingRun = new ArrayList<>();
 
     /**
      * The lanes in which a message was rejected. Their later messages are rejected too, so that no
@@ -123,98 +124,99 @@ final class SendEntrance {
     private final Map<String, TransportException> unknownTopics = new HashMap<>();
 
     /** Whether all later messages are rejected. */
-    private boolean stopped;
+    private boolean rejectsRemaining;
 
-    Batch(long start) {
-      this.start = start;
+    Batch(long startNanos) {
+      this.startNanos = startNanos;
     }
 
     void enter(List<LaneSend> sends) {
       for (LaneSend send : sends) {
         if (send.hasFailed()) {
-          passRun();
-          stopped = true;
-        } else if (route(send)) {
-          run.add(send);
-          if (run.size() == LONGEST_RUN) {
-            passRun();
+          admitPendingRun();
+          rejectsRemaining = true;
+        } else if (routeOrReject(send)) {
+          pendingRun.add(send);
+          if (pendingRun.size() == MAX_RUN_MESSAGES) {
+            admitPendingRun();
           }
         }
       }
-      passRun();
+      admitPendingRun();
     }
 
     /** Gives a message its lane; false if it is rejected. */
-    private boolean route(LaneSend send) {
+    private boolean routeOrReject(LaneSend send) {
       TransportException unknown = unknownTopics.get(send.message.topic());
       if (unknown != null) {
-        outcomes.notEntered(send, NO_LOOKUP, unknown);
+        outcomes.rejectBeforeAdmission(send, LOOKUP_FAILED_REASON, unknown);
         return false;
       }
-      if (!stopped && topics.routeNow(send)) {
+      if (!rejectsRemaining && topics.tryRouteWithoutLookup(send)) {
         return true;
       }
-      passRun();
-      if (stopped) {
-        refuse(send, EARLIER);
+      admitPendingRun();
+      if (rejectsRemaining) {
+        rejectSend(send, EARLIER_MESSAGE_REFUSAL);
         return false;
       }
       try {
-        stopped = !findLane(send, start);
-        return !stopped;
+        rejectsRemaining = !findLane(send, startNanos);
+        return !rejectsRemaining;
       } catch (TransportException unreachable) {
         unknownTopics.put(send.message.topic(), unreachable);
-        outcomes.notEntered(send, NO_LOOKUP, unreachable);
+        outcomes.rejectBeforeAdmission(send, LOOKUP_FAILED_REASON, unreachable);
         return false;
       }
     }
 
-    private void passRun() {
-      List<LaneSend> rest = withoutRefused(run);
+    private void admitPendingRun() {
+      List<LaneSend> rest = withoutRefused(pendingRun);
       while (!rest.isEmpty()) {
         int entered = admission.enterNow(rest);
-        if (entered == 0 && awaitsRoom(rest.get(0))) {
+        if (entered == 0 && awaitRoomOrMarkLaneFull(rest.get(0))) {
           entered = 1 + admission.enterNow(rest.subList(1, rest.size()));
         }
         if (entered > 0) {
-          pass(rest.subList(0, entered));
+          numberAndOfferToLanes(rest.subList(0, entered));
         }
         rest = withoutRefused(rest.subList(Math.max(1, entered), rest.size()));
       }
-      run.clear();
+      pendingRun.clear();
     }
 
-    private boolean awaitsRoom(LaneSend send) {
-      Refusal refusal = awaitRoom(send, start);
+    private boolean awaitRoomOrMarkLaneFull(LaneSend send) {
+      Refusal refusal = awaitRoom(send, startNanos);
       if (refusal != null) {
         fullLanes.put(send.lane(), send);
-        stopped = !refusal.ofLane();
+        rejectsRemaining = !refusal.affectsOnlyLane();
       }
       return refusal == null;
     }
 
-    private void pass(List<LaneSend> entered) {
-      if (!begin(entered)) {
+    private void numberAndOfferToLanes(List<LaneSend> entered) {
+      if (!registerUnlessClosing(entered)) {
         return;
       }
-      if (sequencing == null) {
-        offer(entered);
+      if (keySequencer == null) {
+        offerToLanes(entered);
       } else {
-        stopped = !sequencing.offer(entered, start, SendEntrance::offer);
+        rejectsRemaining =
+            !keySequencer.numberAndOffer(entered, startNanos, SendEntrance::offerToLanes);
       }
     }
 
     /** Rejects the messages that must not follow a rejected one; returns the others. */
     private List<LaneSend> withoutRefused(List<LaneSend> sends) {
-      if (!stopped && fullLanes.isEmpty()) {
+      if (!rejectsRemaining && fullLanes.isEmpty()) {
         return sends;
       }
       // After a move, the key of a rejected message may have another lane.
-      stopped |= fullLanes.values().stream().anyMatch(LaneSend::isRoutedByOldLanes);
+      rejectsRemaining |= fullLanes.values().stream().anyMatch(LaneSend::isRoutedByOldLanes);
       List<LaneSend> others = new ArrayList<>();
       for (LaneSend send : sends) {
-        if (stopped || fullLanes.containsKey(send.lane())) {
-          refuse(send, EARLIER);
+        if (rejectsRemaining || fullLanes.containsKey(send.lane())) {
+          rejectSend(send, EARLIER_MESSAGE_REFUSAL);
         } else {
           others.add(send);
         }
@@ -230,7 +232,7 @@ final class SendEntrance {
    * @throws TransportException if its topic cannot be looked up
    */
   private boolean findLane(LaneSend send, long start) {
-    if (topics.routeNow(send)) {
+    if (topics.tryRouteWithoutLookup(send)) {
       return true;
     }
     Refusal refusal;
@@ -242,9 +244,9 @@ final class SendEntrance {
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      refusal = INTERRUPTED;
+      refusal = INTERRUPTED_REFUSAL;
     }
-    refuse(send, refusal);
+    rejectSend(send, refusal);
     return false;
   }
 
@@ -253,13 +255,13 @@ final class SendEntrance {
     TransportException unanswered = null;
     for (int tries = 1; ; tries++) {
       try {
-        topics.route(send, admission.left(start));
+        topics.route(send, admission.remainingBlockTime(start));
         return;
       } catch (TransportException failure) {
-        if (admission.left(start).isZero()) {
+        if (admission.remainingBlockTime(start).isZero()) {
           throw unanswered == null ? failure : unanswered; // says more than a timeout
         }
-        if (failure.verdict() != Verdict.UNKNOWN || tries == MOST_LOOKUPS) {
+        if (failure.verdict() != Verdict.UNKNOWN || tries == MAX_LOOKUP_ATTEMPTS) {
           throw failure;
         }
         unanswered = failure;
@@ -271,35 +273,35 @@ final class SendEntrance {
   private @Nullable Refusal awaitRoom(LaneSend send, long start) {
     Refusal refusal;
     try {
-      refusal = admission.enter(send, start);
+      refusal = admission.enterWindow(send, start);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      refusal = INTERRUPTED;
+      refusal = INTERRUPTED_REFUSAL;
     }
     if (refusal != null) {
-      refuse(send, refusal);
+      rejectSend(send, refusal);
     }
     return refusal;
   }
 
-  private void refuse(LaneSend send, Refusal refusal) {
-    outcomes.notEntered(send, refusal.why(), null);
+  private void rejectSend(LaneSend send, Refusal refusal) {
+    outcomes.rejectBeforeAdmission(send, refusal.reason(), null);
   }
 
   /** Registers messages that have their places in the window; false if the closing rejects them. */
-  private boolean begin(List<LaneSend> sends) {
+  private boolean registerUnlessClosing(List<LaneSend> sends) {
     for (LaneSend send : sends) {
-      outcomes.entered(send);
+      outcomes.registerInFlight(send);
     }
     checks.start();
     if (abandoning) {
-      sends.forEach(this::abandon);
+      sends.forEach(this::abandonSend);
       return false;
     }
     return true;
   }
 
-  private static void offer(List<LaneSend> sends) {
+  private static void offerToLanes(List<LaneSend> sends) {
     if (sends.size() == 1) {
       sends.get(0).lane().offer(sends.get(0));
       return;
@@ -318,15 +320,16 @@ final class SendEntrance {
   /** Gives up the sends in flight, which it returns, and all that enter later. */
   List<LaneSend> abandonAll() {
     abandoning = true; // before listing the open sends: any that enters later sees this
-    List<LaneSend> open = outcomes.open();
-    open.forEach(this::abandon);
+    List<LaneSend> open = outcomes.unresolvedSends();
+    open.forEach(this::abandonSend);
     return open;
   }
 
   /**
    * Ends the send before it asks for the state, so that its lane cannot hand it over in between.
    */
-  private void abandon(LaneSend send) {
-    outcomes.failed(send, () -> send.failure(send.lane().outcomeAtClose(send), CLOSED, null));
+  private void abandonSend(LaneSend send) {
+    outcomes.endAsFailed(
+        send, () -> send.createFailure(send.lane().outcomeAtClose(send), CLOSED_REASON, null));
   }
 }

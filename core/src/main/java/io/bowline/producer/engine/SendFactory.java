@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * generated, the send is REJECTED here. Thread-safe.
  */
 final class SendFactory {
-  private static final String NO_ID = "no id could be generated for it";
+  private static final String NO_ID_REASON = "no id could be generated for it";
 
   private final ProducerSettings settings;
   private final SteadyClock clock;
@@ -44,13 +44,13 @@ final class SendFactory {
     this.clock = clock;
     this.observations = observations;
     this.outcomes = outcomes;
-    lastTryNanos = settings.lastTryNanos();
+    lastTryNanos = settings.lastAttemptWithinNanos();
     idsMayWait = !(settings.ids() instanceof UuidV7Ids);
   }
 
   /** A send that starts now. */
   LaneSend create(Message message) {
-    return create(message, null, settings.maxBlock(), clock.nanos());
+    return createWithIdAndObservation(message, null, settings.maxBlock(), clock.nanos());
   }
 
   /**
@@ -65,8 +65,8 @@ final class SendFactory {
           idsMayWait ? settings.maxBlock().minusNanos(clock.nanos() - start) : settings.maxBlock();
       LaneSend send =
           generated
-              ? create(message, batch, left, start)
-              : send(message, message.id().orElse(""), batch, start);
+              ? createWithIdAndObservation(message, batch, left, start)
+              : newLaneSend(message, message.id().orElse(""), batch, start);
       generated = generated && !send.hasFailed();
       sends.add(send);
     }
@@ -81,13 +81,13 @@ final class SendFactory {
     List<LaneSend> sends = new ArrayList<>(messages.size());
     for (Numbered one : messages) {
       String id = one.message().id().orElse(null);
-      if (id == null || observations.isWatched()) {
+      if (id == null || observations.hasRealObservations()) {
         break;
       }
-      LaneSend send = send(one.message(), id, null, start);
-      send.assign(one.number(), one.again());
-      send.place = one.place();
-      send.withdrawn = withdrawn;
+      LaneSend send = newLaneSend(one.message(), id, null, start);
+      send.setAssignedKeyNumber(one.number(), one.isResend());
+      send.placeInRun = one.placeInRun();
+      send.withdrawalFlag = withdrawn;
       sends.add(send);
     }
     return sends;
@@ -95,32 +95,32 @@ final class SendFactory {
 
   /** Starts the timers of a send from {@link #createNumbered} that is not dropped. */
   void startTimers(LaneSend send) {
-    send.observe(observations.beginTimed(send.message));
+    send.setObservation(observations.beginTimed(send.message));
   }
 
-  private LaneSend create(
+  private LaneSend createWithIdAndObservation(
       Message message, @Nullable SendBatch batch, Duration longest, long began) {
     String own = message.id().orElse(null);
     String generated;
     try {
       generated = own == null ? settings.ids().next(longest) : own;
     } catch (RuntimeException failed) {
-      LaneSend without = send(message, "", batch, began);
-      outcomes.notEntered(without, NO_ID, failed);
+      LaneSend without = newLaneSend(message, "", batch, began);
+      outcomes.rejectBeforeAdmission(without, NO_ID_REASON, failed);
       return without;
     }
-    String id = own == null ? Names.required("message id", generated) : own;
+    String id = own == null ? Names.requireNonBlank("message id", generated) : own;
     SendObservation observation =
-        observations.isWatched()
-            ? observations.begin(message.id(id))
+        observations.hasRealObservations()
+            ? observations.beginObservation(message.id(id))
             : observations.beginTimed(message);
     Message sent = observation == null ? message : observation.message();
-    LaneSend send = send(sent, id, batch, began);
-    send.observe(observation);
+    LaneSend send = newLaneSend(sent, id, batch, began);
+    send.setObservation(observation);
     return send;
   }
 
-  private LaneSend send(Message message, String id, @Nullable SendBatch batch, long began) {
+  private LaneSend newLaneSend(Message message, String id, @Nullable SendBatch batch, long began) {
     SendAttempts attempts = new SendAttempts(settings.retry(), lastTryNanos);
     LaneSend send = new LaneSend(message, id, attempts, began, batch);
     if (batch != null) {

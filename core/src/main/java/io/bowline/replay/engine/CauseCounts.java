@@ -19,62 +19,62 @@ final class CauseCounts {
    * The most causes that are counted separately. Dead letters of further causes count only in the
    * total.
    */
-  static final int MAX_COUNTED = 10_000;
+  static final int MAX_COUNTED_CAUSES = 10_000;
 
-  private final Map<LetterCause, Count> counts = new LinkedHashMap<>();
-  private long letters;
+  private final Map<LetterCause, Count> countsByCause = new LinkedHashMap<>();
+  private long totalLetters;
 
   private static final class Count {
     final String exampleId;
-    long letters;
-    @Nullable Instant first;
-    @Nullable Instant last;
+    long letterCount;
+    @Nullable Instant earliestTime;
+    @Nullable Instant latestTime;
 
     Count(String exampleId) {
       this.exampleId = exampleId;
     }
 
-    void at(Instant time) {
-      first = first == null || time.isBefore(first) ? time : first;
-      last = last == null || time.isAfter(last) ? time : last;
+    void includeTime(Instant time) {
+      earliestTime = earliestTime == null || time.isBefore(earliestTime) ? time : earliestTime;
+      latestTime = latestTime == null || time.isAfter(latestTime) ? time : latestTime;
     }
 
-    Cause of(LetterCause cause) {
+    Cause toSummaryCause(LetterCause cause) {
       return new Cause(
           cause.id(),
           cause.exception(),
           cause.reason(),
-          letters,
-          Optional.ofNullable(first),
-          Optional.ofNullable(last),
+          letterCount,
+          Optional.ofNullable(earliestTime),
+          Optional.ofNullable(latestTime),
           exampleId);
     }
   }
 
   void add(Received letter) {
-    letters++;
+    totalLetters++;
     Count count =
-        counts.computeIfAbsent(
+        countsByCause.computeIfAbsent(
             LetterCause.of(letter),
-            cause -> counts.size() < MAX_COUNTED ? new Count(letter.id()) : null);
+            cause -> countsByCause.size() < MAX_COUNTED_CAUSES ? new Count(letter.id()) : null);
     if (count != null) {
-      count.letters++;
-      LetterFacts.time(letter).ifPresent(count::at);
+      count.letterCount++;
+      LetterFacts.deadLetteredAt(letter).ifPresent(count::includeTime);
     }
   }
 
   void clear() {
-    counts.clear();
-    letters = 0;
+    countsByCause.clear();
+    totalLetters = 0;
   }
 
-  long letters() {
-    return letters;
+  long totalLetters() {
+    return totalLetters;
   }
 
-  List<Cause> largest() {
-    return counts.entrySet().stream()
-        .map(counted -> counted.getValue().of(counted.getKey()))
+  List<Cause> largestCauses() {
+    return countsByCause.entrySet().stream()
+        .map(counted -> counted.getValue().toSummaryCause(counted.getKey()))
         .sorted(Comparator.comparingLong(Cause::letters).reversed())
         .limit(DeadLetterSummary.MAX_CAUSES)
         .toList();

@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 /** How many of the records that the broker counted a run must still pass. Pure. */
 final class Countdown {
   /** Stands for all lanes, if the broker does not count by lane. */
-  private static final int ALL = -1;
+  private static final int ALL_LANES = -1;
 
-  private final Map<Integer, Long> left;
+  private final Map<Integer, Long> remainingByLane;
   private final long total;
-  private final @Nullable String doubt;
-  private long passed;
+  private final @Nullable String whyCountIsUnknown;
+  private long passedCount;
 
-  private Countdown(Map<Integer, Long> left, @Nullable String doubt) {
-    this.left = new HashMap<>(left);
-    this.total = left.values().stream().mapToLong(Long::longValue).sum();
-    this.doubt = doubt;
+  private Countdown(Map<Integer, Long> remainingByLane, @Nullable String whyCountIsUnknown) {
+    this.remainingByLane = new HashMap<>(remainingByLane);
+    this.total = remainingByLane.values().stream().mapToLong(Long::longValue).sum();
+    this.whyCountIsUnknown = whyCountIsUnknown;
   }
 
   static Countdown of(Map<Integer, Long> lanes) {
@@ -30,7 +30,7 @@ final class Countdown {
 
   static Countdown of(Backlog backlog) {
     return new Countdown(
-        backlog.lanes().isEmpty() ? Map.of(ALL, backlog.messages()) : backlog.lanes(),
+        backlog.lanes().isEmpty() ? Map.of(ALL_LANES, backlog.messages()) : backlog.lanes(),
         backlog.quality() == Backlog.Quality.ESTIMATE ? "the broker only estimates it" : null);
   }
 
@@ -39,39 +39,41 @@ final class Countdown {
   }
 
   boolean isKnown() {
-    return doubt == null;
+    return whyCountIsUnknown == null;
   }
 
   /** Says that silence was taken for the end, and why; null if the count is known. */
-  @Nullable String doubt() {
-    return doubt == null
+  @Nullable String uncertainEndWarning() {
+    return whyCountIsUnknown == null
         ? null
         : "There may be more dead letters: none arrived any more, but their number is not known: "
-            + doubt;
+            + whyCountIsUnknown;
   }
 
   long total() {
     return total;
   }
 
-  long passed() {
-    return passed;
+  long passedCount() {
+    return passedCount;
   }
 
-  void pass(int lane) {
-    passed++;
-    left.computeIfPresent(left.containsKey(ALL) ? ALL : lane, (same, count) -> count - 1);
+  void countPassedRecord(int lane) {
+    passedCount++;
+    remainingByLane.computeIfPresent(
+        remainingByLane.containsKey(ALL_LANES) ? ALL_LANES : lane, (same, count) -> count - 1);
   }
 
   /** Records that were passed may come again, so counting cannot show the end of these lanes. */
-  void lost(Set<Integer> lanes) {
-    left.replaceAll((lane, count) -> lane == ALL || lanes.contains(lane) ? Long.MAX_VALUE : count);
+  void onLanesLost(Set<Integer> lanes) {
+    remainingByLane.replaceAll(
+        (lane, count) -> lane == ALL_LANES || lanes.contains(lane) ? Long.MAX_VALUE : count);
   }
 
   /** Whether the count is known, and used up in all lanes but those that ended in another way. */
-  boolean isReached(IntPredicate ended) {
+  boolean hasReachedZero(IntPredicate ended) {
     return isKnown()
-        && left.entrySet().stream()
+        && remainingByLane.entrySet().stream()
             .allMatch(lane -> lane.getValue() <= 0 || ended.test(lane.getKey()));
   }
 }

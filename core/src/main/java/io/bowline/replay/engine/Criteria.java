@@ -14,86 +14,89 @@ import java.util.function.Predicate;
 public final class Criteria implements Predicate<Received> {
   private static final int MAX_NAMED_IDS = 100;
 
-  private final List<String> names = new ArrayList<>();
-  private Predicate<Received> builtIn = letter -> true;
-  private Predicate<Received> ofUser = letter -> true;
-  private boolean oneId;
-  private boolean userCode;
+  private final List<String> descriptions = new ArrayList<>();
+  private Predicate<Received> builtInCondition = letter -> true;
+  private Predicate<Received> userCondition = letter -> true;
+  private boolean selectsOneId;
+  private boolean hasUserCondition;
 
-  public void all() {
-    names.add("all");
+  public void selectAll() {
+    descriptions.add("all");
   }
 
-  public void ids(Set<String> ids) {
-    oneId |= ids.size() == 1;
+  public void selectIds(Set<String> ids) {
+    selectsOneId |= ids.size() == 1;
     List<String> first = ids.stream().sorted().limit(MAX_NAMED_IDS).toList();
     String more = first.size() < ids.size() ? " and " + (ids.size() - first.size()) + " more" : "";
-    add("ids " + first + more, letter -> ids.contains(letter.id()));
+    addCondition("ids " + first + more, letter -> ids.contains(letter.id()));
   }
 
-  public void key(String key) {
-    add("key " + key, letter -> letter.key().filter(key::equals).isPresent());
+  public void selectKey(String key) {
+    addCondition("key " + key, letter -> letter.key().filter(key::equals).isPresent());
   }
 
-  public void cause(String cause) {
-    add("cause " + cause, letter -> LetterCause.of(letter).isNamed(cause));
+  public void selectCause(String cause) {
+    addCondition("cause " + cause, letter -> LetterCause.of(letter).matchesName(cause));
   }
 
-  public void reason(String part) {
-    add(
+  public void selectReasonContaining(String part) {
+    addCondition(
         "reason with " + part,
         letter -> letter.headers().getOrDefault(DeadLetterHeaders.REASON, "").contains(part));
   }
 
-  public void since(Instant from) {
-    add(
+  public void selectSince(Instant from) {
+    addCondition(
         "since " + from,
-        letter -> LetterFacts.time(letter).filter(at -> !at.isBefore(from)).isPresent());
+        letter -> LetterFacts.deadLetteredAt(letter).filter(at -> !at.isBefore(from)).isPresent());
   }
 
-  public void until(Instant to) {
-    add("until " + to, letter -> LetterFacts.time(letter).filter(to::isAfter).isPresent());
+  public void selectUntil(Instant to) {
+    addCondition(
+        "until " + to,
+        letter -> LetterFacts.deadLetteredAt(letter).filter(to::isAfter).isPresent());
   }
 
-  public void topic(String topic) {
-    add("topic " + topic, letter -> topic.equals(letter.headers().get(DeadLetterHeaders.TOPIC)));
+  public void selectOriginalTopic(String topic) {
+    addCondition(
+        "topic " + topic, letter -> topic.equals(letter.headers().get(DeadLetterHeaders.TOPIC)));
   }
 
-  public void where(Predicate<Received> choice) {
-    names.add("a condition in code");
-    ofUser = ofUser.and(choice);
-    userCode = true;
+  public void selectWhere(Predicate<Received> choice) {
+    descriptions.add("a condition in code");
+    userCondition = userCondition.and(choice);
+    hasUserCondition = true;
   }
 
-  private void add(String name, Predicate<Received> condition) {
-    names.add(name);
-    builtIn = builtIn.and(condition);
+  private void addCondition(String name, Predicate<Received> condition) {
+    descriptions.add(name);
+    builtInCondition = builtInCondition.and(condition);
   }
 
   public boolean isEmpty() {
-    return names.isEmpty();
+    return descriptions.isEmpty();
   }
 
   public boolean namesOneId() {
-    return oneId;
+    return selectsOneId;
   }
 
   boolean runsUserCode() {
-    return userCode;
+    return hasUserCondition;
   }
 
   /** Tests without the user's code, which must see each letter only once. */
   boolean mayMatch(Received letter) {
-    return builtIn.test(letter);
+    return builtInCondition.test(letter);
   }
 
   @Override
   public boolean test(Received letter) {
-    return builtIn.test(letter) && ofUser.test(letter);
+    return builtInCondition.test(letter) && userCondition.test(letter);
   }
 
   @Override
   public String toString() {
-    return String.join(", ", names);
+    return String.join(", ", descriptions);
   }
 }

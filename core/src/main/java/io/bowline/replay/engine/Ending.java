@@ -9,20 +9,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * How a pass over the dead letters ended.
  *
- * @param trouble the failure that ended it, or null
- * @param doubt why {@link End#DONE} is not certain, or null
+ * @param failureText the failure that ended it, or null
+ * @param uncertainEndWarning why {@link End#DONE} is not certain, or null
  */
-record Ending(End end, @Nullable String trouble, @Nullable String doubt, List<Loss> losses) {
+record Ending(
+    End end,
+    @Nullable String failureText,
+    @Nullable String uncertainEndWarning,
+    List<Loss> losses) {
   boolean isComplete() {
-    return end == End.DONE && doubt == null;
+    return end == End.DONE && uncertainEndWarning == null;
   }
 
-  @Nullable String troubleOrDoubt() {
-    return trouble == null ? doubt : trouble;
+  @Nullable String failureOrWarning() {
+    return failureText == null ? uncertainEndWarning : failureText;
   }
 
   /** A copy that ended by this failure. */
-  Ending failed(String why) {
+  Ending withFailure(String why) {
     return new Ending(End.TROUBLE, why, null, losses);
   }
 }

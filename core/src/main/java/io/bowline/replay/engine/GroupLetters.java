@@ -29,33 +29,33 @@ public final class GroupLetters {
   private final Connected broker;
   private final Selection selection;
   private final ReplayLimits limits;
-  private final Consumer<ReplayProgress> progress;
-  private final RunTime time;
+  private final Consumer<ReplayProgress> progressListener;
+  private final RunTime runTime;
   private final LetterScan scan;
 
   /**
    * The warning that replayed or discarded letters may return, since the group's position was not
    * recorded; null if they cannot.
    */
-  private @Nullable String unrecorded;
+  private @Nullable String unrecordedPositionWarning;
 
   public GroupLetters(
       Connected broker,
       Selection selection,
       ReplayLimits limits,
-      Consumer<ReplayProgress> progress) {
+      Consumer<ReplayProgress> progressListener) {
     this.broker = broker;
     this.selection = selection;
     this.limits = limits;
-    this.progress = progress;
-    this.time = new RunTime(broker.machine(), limits.timeout());
-    this.scan = new LetterScan(broker.transport(), selection, limits, time, progress);
+    this.progressListener = progressListener;
+    this.runTime = new RunTime(broker.machine(), limits.timeout());
+    this.scan = new LetterScan(broker.transport(), selection, limits, runTime, progressListener);
   }
 
   public DeadLetterSummary read(Consumer<Received> reader) {
     CauseCounts counts = new CauseCounts();
     scan.allowUnknownPosition();
-    return summary(counts, scan.read(counting(counts, reader)));
+    return toSummary(counts, scan.read(countingVisitor(counts, reader)));
   }
 
   /**
@@ -63,94 +63,95 @@ public final class GroupLetters {
    * code must see each letter once.
    */
   public DeadLetterSummary summary() {
-    if (selection.selected().runsUserCode()) {
+    if (selection.criteria().runsUserCode()) {
       return read(letter -> {});
     }
     CauseCounts counts = new CauseCounts();
     scan.allowUnknownPosition();
-    return summary(counts, scan.readRevocably(counting(counts, letter -> {}), counts::clear));
+    return toSummary(
+        counts, scan.readRevocably(countingVisitor(counts, letter -> {}), counts::clear));
   }
 
-  private Predicate<Received> counting(CauseCounts counts, Consumer<Received> reader) {
+  private Predicate<Received> countingVisitor(CauseCounts counts, Consumer<Received> reader) {
     return letter -> {
-      if (!selection.isOfOtherGroup(letter) && selection.selected().test(letter)) {
+      if (!selection.isOfOtherGroup(letter) && selection.criteria().test(letter)) {
         reader.accept(letter);
         counts.add(letter);
       }
-      return counts.letters() < limits.limit();
+      return counts.totalLetters() < limits.maxLetters();
     };
   }
 
-  private DeadLetterSummary summary(CauseCounts counts, Ending ending) {
-    String unknown = ending.isComplete() ? scan.unknownGroup() : null;
+  private DeadLetterSummary toSummary(CauseCounts counts, Ending ending) {
+    String unknown = ending.isComplete() ? scan.describeUnknownGroup() : null;
     if (unknown != null) {
       throw new TransportException(Verdict.REFUSED, unknown);
     }
-    String trouble = ending.troubleOrDoubt();
+    String trouble = ending.failureOrWarning();
     return new DeadLetterSummary(
-        counts.letters(),
-        counts.largest(),
+        counts.totalLetters(),
+        counts.largestCauses(),
         ending.isComplete(),
         ending.end(),
-        trouble == null ? scan.caveat() : trouble,
+        trouble == null ? scan.unknownPositionWarning() : trouble,
         ending.losses());
   }
 
   /** Replays, or reports what that would do. */
   public ReplayReport replay(String who, Consumer<Entry> results) {
     ReplayTally tally = new ReplayTally(selection, results);
-    Ending ending = logged(who, tally);
+    Ending ending = runWithChangeLog(who, tally);
     List<String> warnings = new ArrayList<>();
     if (!selection.change().onlyToGroup()) {
       warnings.addAll(
           OtherGroups.warn(broker.transport().admin(), tally.topics(), selection.group()));
     }
-    Optional.ofNullable(unrecorded).ifPresent(warnings::add);
+    Optional.ofNullable(unrecordedPositionWarning).ifPresent(warnings::add);
     return tally.replayReport(limits.dryRun(), ending, warnings);
   }
 
   /** Discards, or reports what that would do. */
   public DiscardReport discard(String who, Consumer<String> ids) {
     ReplayTally tally = new ReplayTally(selection, entry -> ids.accept(entry.id()));
-    Ending ending = logged(who, tally);
-    return tally.discardReport(limits.dryRun(), ending, unrecorded);
+    Ending ending = runWithChangeLog(who, tally);
+    return tally.discardReport(limits.dryRun(), ending, unrecordedPositionWarning);
   }
 
-  private Ending logged(String who, ReplayTally tally) {
+  private Ending runWithChangeLog(String who, ReplayTally tally) {
     if (limits.dryRun()) {
       return dryRun(tally);
     }
-    record(who, "started");
+    writeChangeLog(who, "started");
     Ending ending;
     try {
-      ending = change(tally, true);
+      ending = replayOrDiscard(tally, true);
     } catch (RuntimeException failed) {
-      record(who, "failed");
+      writeChangeLog(who, "failed");
       throw failed;
     }
     List<String> ids = tally.changedIds().stream().limit(MAX_LOGGED_IDS).toList();
     String end =
         ending.end() == ReplayReport.End.LIMIT ? "at the requested number" : ending.end().name();
-    record(who, "ended %s with %s, the first: %s".formatted(end, tally, ids));
+    writeChangeLog(who, "ended %s with %s, the first: %s".formatted(end, tally, ids));
     return ending;
   }
 
-  private void record(String who, String state) {
+  private void writeChangeLog(String who, String state) {
     ChangeLog.record(who, broker.machine().clock().instant(), selection + " " + state);
   }
 
   private Ending dryRun(ReplayTally tally) {
-    return ofKnownGroup(
+    return failIfGroupUnknown(
         scan.read(
             letter -> {
-              tally.add(letter, selection.fate(letter));
-              return tally.count(Fate.REPLAYED) < limits.limit();
+              tally.add(letter, selection.decideFate(letter));
+              return tally.count(Fate.REPLAYED) < limits.maxLetters();
             }));
   }
 
-  private Ending ofKnownGroup(Ending ending) {
-    String unknown = ending.isComplete() ? scan.unknownGroup() : null;
-    return unknown == null ? ending : ending.failed(unknown);
+  private Ending failIfGroupUnknown(Ending ending) {
+    String unknown = ending.isComplete() ? scan.describeUnknownGroup() : null;
+    return unknown == null ? ending : ending.withFailure(unknown);
   }
 
   /**
@@ -159,7 +160,7 @@ public final class GroupLetters {
    * @param mayRestore whether a position that the broker has forgotten is restored first. The
    *     search is then repeated, since it has counted letters that are settled
    */
-  private Ending change(ReplayTally tally, boolean mayRestore) {
+  private Ending replayOrDiscard(ReplayTally tally, boolean mayRestore) {
     int lanes = broker.transport().lanes(selection.topic());
     Marks marks = new Marks(selection, broker.transport());
     Survey survey = new Survey(selection, marks);
@@ -167,14 +168,14 @@ public final class GroupLetters {
         scan.search(
                 delivery -> {
                   Received record = delivery.asReceived();
-                  if (marks.isLetter(record)) {
+                  if (marks.isUnsettledLetter(record)) {
                     scan.noteGroup(record);
                   }
                   survey.add(delivery, record);
                 })
-            .map(this::ofKnownGroup);
+            .map(this::failIfGroupUnknown);
     if (searched.isEmpty()) {
-      return writeBack(new ReplayRun.Start(lanes, scan.count(), marks, false), tally);
+      return writeBack(new ReplayRun.Start(lanes, scan.countRecords(), marks, false), tally);
     }
     Ending found = searched.get();
     if (!found.isComplete()) {
@@ -185,35 +186,37 @@ public final class GroupLetters {
             .transport()
             .capability(ExpiringPositions.class)
             .map(expiring -> new PositionMarks(broker, expiring, selection, marks));
-    if (mayRestore && position.filter(PositionMarks::restore).isPresent()) {
-      found.losses().forEach(tally::missed);
-      return change(tally, false);
+    if (mayRestore && position.filter(PositionMarks::restoreForgottenPositions).isPresent()) {
+      found.losses().forEach(tally::recordLoss);
+      return replayOrDiscard(tally, false);
     }
-    Ending ending = changeFound(found, survey, lanes, marks, tally);
-    Duration left = Durations.min(time.left(), limits.arrivalTimeout());
-    unrecorded = position.flatMap(marked -> marked.record(left)).orElse(null);
+    Ending ending = markOrWriteBack(found, survey, lanes, marks, tally);
+    Duration left = Durations.min(runTime.remainingTime(), limits.arrivalTimeout());
+    unrecordedPositionWarning =
+        position.flatMap(marked -> marked.markCurrentPosition(left)).orElse(null);
     return ending;
   }
 
-  private Ending changeFound(
+  private Ending markOrWriteBack(
       Ending found, Survey survey, int lanes, Marks marks, ReplayTally tally) {
     if (survey.isEmpty() && found.losses().isEmpty()) {
       return found;
     }
-    found.losses().forEach(tally::missed);
+    found.losses().forEach(tally::recordLoss);
     if (!survey.favoursMarks()) {
       boolean lost = !found.losses().isEmpty();
       return writeBack(new ReplayRun.Start(lanes, survey.countdown(), marks, lost), tally);
     }
     try (LetterSender sender = new LetterSender(broker, selection, tally)) {
-      return new MarkingRun(broker, selection, limits, time, marks, tally, sender).run(scan);
+      return new MarkingRun(broker, selection, limits, runTime, marks, tally, sender).run(scan);
     }
   }
 
   private Ending writeBack(ReplayRun.Start start, ReplayTally tally) {
     try (LetterSender sender = new LetterSender(broker, selection, tally)) {
-      return new ReplayRun(broker, limits, time, selection, sender, start, tally, progress)
-          .run(time.left());
+      return new ReplayRun(
+              broker, limits, runTime, selection, sender, start, tally, progressListener)
+          .run(runTime.remainingTime());
     }
   }
 }

@@ -17,37 +17,38 @@ final class GroupReader {
 
   private final Subscription subscription;
   private final ReplayLimits limits;
-  private final RunTime time;
+  private final RunTime runTime;
   private final Countdown countdown;
-  private long lastProgress;
-  private boolean heard;
-  private boolean polled;
-  private int largest;
+  private long lastProgressNanos;
+  private boolean hasProgressed;
+  private boolean hasPolled;
+  private int largestLetterBytes;
 
-  GroupReader(Subscription subscription, ReplayLimits limits, RunTime time, Countdown countdown) {
+  GroupReader(
+      Subscription subscription, ReplayLimits limits, RunTime runTime, Countdown countdown) {
     this.subscription = subscription;
     this.limits = limits;
-    this.time = time;
+    this.runTime = runTime;
     this.countdown = countdown;
-    this.lastProgress = time.now();
+    this.lastProgressNanos = runTime.nowNanos();
   }
 
   List<Delivery> poll(int most, Duration wait) {
-    int fitting = largest == 0 ? 1 : Math.max(1, POLL_BYTES / largest);
+    int fitting = largestLetterBytes == 0 ? 1 : Math.max(1, POLL_BYTES / largestLetterBytes);
     List<Delivery> letters = subscription.poll(Math.min(most, fitting), wait);
-    letters.forEach(letter -> largest = Math.max(largest, letter.size()));
-    polled = true;
+    letters.forEach(letter -> largestLetterBytes = Math.max(largestLetterBytes, letter.size()));
+    hasPolled = true;
     return letters;
   }
 
   /** A lane or a letter has arrived, or a letter was dealt with. */
-  void progressed() {
-    heard = true;
-    lastProgress = time.now();
+  void recordProgress() {
+    hasProgressed = true;
+    lastProgressNanos = runTime.nowNanos();
   }
 
   boolean isSilentFor(Duration span) {
-    return time.hasPassed(lastProgress, span);
+    return runTime.hasPassed(lastProgressNanos, span);
   }
 
   /**
@@ -56,7 +57,8 @@ final class GroupReader {
    * @param expectsMore whether a letter is known to be on its way
    */
   boolean isQuiet(boolean expectsMore) {
-    return isSilentFor(heard && !expectsMore ? limits.quiet() : limits.arrivalTimeout());
+    return isSilentFor(
+        hasProgressed && !expectsMore ? limits.quietTime() : limits.arrivalTimeout());
   }
 
   /** Whether letters that the broker counts are no longer worth waiting for. */
@@ -70,7 +72,7 @@ final class GroupReader {
    *
    * @param ended the lanes whose end is known in another way
    */
-  boolean isCountedOut(IntPredicate ended) {
-    return polled && countdown.isReached(ended) && subscription.readFailure().isEmpty();
+  boolean hasReadAllCounted(IntPredicate ended) {
+    return hasPolled && countdown.hasReachedZero(ended) && subscription.readFailure().isEmpty();
   }
 }

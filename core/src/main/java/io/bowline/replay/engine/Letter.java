@@ -13,15 +13,15 @@ final class Letter {
   /** What the replay has decided to do with this dead letter. */
   Fate fate;
 
-  boolean begun;
+  boolean sendInFlight;
 
   /** Whether the letter's lane was lost, so that it can no longer be acknowledged. */
-  boolean lost;
+  boolean laneLost;
 
   /**
    * Whether the letter goes back to the dead letters without a result, because the run has ended.
    */
-  boolean kept;
+  boolean keptForLaterRun;
 
   Letter(Delivery delivery, Received received, Fate fate) {
     this.delivery = delivery;
@@ -30,6 +30,6 @@ final class Letter {
   }
 
   boolean goesToOrigin() {
-    return fate == Fate.REPLAYED && !kept;
+    return fate == Fate.REPLAYED && !keptForLaterRun;
   }
 }

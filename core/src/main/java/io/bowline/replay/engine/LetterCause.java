@@ -15,23 +15,25 @@ import java.util.HexFormat;
  * @param reason with {@code #} for each word that has a digit, as most ids and amounts do
  */
 record LetterCause(String exception, String reason) {
-  private static final int MAX_REASON = 200;
-  private static final int MAX_EXCEPTION = 250;
+  private static final int MAX_REASON_CHARS = 200;
+  private static final int MAX_EXCEPTION_CHARS = 250;
   private static final int ID_BYTES = 6;
 
   static LetterCause of(Received letter) {
     String exception = letter.headers().getOrDefault(DeadLetterHeaders.EXCEPTION, "");
     String reason = letter.headers().getOrDefault(DeadLetterHeaders.REASON, "");
-    return new LetterCause(cut(exception, MAX_EXCEPTION), cut(withoutNumbers(reason), MAX_REASON));
+    return new LetterCause(
+        truncate(exception, MAX_EXCEPTION_CHARS),
+        truncate(withoutNumbers(reason), MAX_REASON_CHARS));
   }
 
   private static String withoutNumbers(String reason) {
     StringBuilder shown = new StringBuilder();
     int at = 0;
-    while (at < reason.length() && shown.length() <= MAX_REASON) {
+    while (at < reason.length() && shown.length() <= MAX_REASON_CHARS) {
       int end = at;
       boolean hasDigit = false;
-      for (; end < reason.length() && isOfWord(reason.charAt(end)); end++) {
+      for (; end < reason.length() && isWordCharacter(reason.charAt(end)); end++) {
         hasDigit |= Character.isDigit(reason.charAt(end));
       }
       end = Math.max(end, at + 1);
@@ -42,11 +44,11 @@ record LetterCause(String exception, String reason) {
   }
 
   /** Scripts without spaces, such as Chinese, must not make a sentence one word. */
-  private static boolean isOfWord(char c) {
+  private static boolean isWordCharacter(char c) {
     return c == '-' || c == '_' || (c < 128 && Character.isLetterOrDigit(c));
   }
 
-  private static String cut(String text, int most) {
+  private static String truncate(String text, int most) {
     if (text.length() <= most) {
       return text;
     }
@@ -68,7 +70,7 @@ record LetterCause(String exception, String reason) {
   }
 
   /** Whether the name is this cause's id, or its exception with or without the package. */
-  boolean isNamed(String name) {
+  boolean matchesName(String name) {
     return exception.equals(name)
         || exception.endsWith("." + name)
         || exception.endsWith("$" + name)

@@ -22,14 +22,15 @@ final class LetterRoutes {
   private final Optional<LetterQueues> queues;
   private final BrokerAdmin admin;
   private final Selection selection;
-  private final Predicate<Received> lastCopies;
-  private final Map<String, Optional<TransportException>> refusals = new BoundedMap<>(MAX_TOPICS);
+  private final Predicate<Received> isLastCopy;
+  private final Map<String, Optional<TransportException>> refusalsByTopic =
+      new BoundedMap<>(MAX_TOPICS);
 
   LetterRoutes(Transport transport, Selection selection) {
     this.queues = transport.capability(LetterQueues.class);
     this.admin = transport.admin();
     this.selection = selection;
-    this.lastCopies =
+    this.isLastCopy =
         queues
             .map(all -> all.lastCopies(selection.topic(), selection.group()))
             .orElse(letter -> false);
@@ -41,7 +42,7 @@ final class LetterRoutes {
    * @throws TransportException if that cannot be found out
    */
   boolean isSpareCopy(Received letter) {
-    return selection.isOfOtherGroup(letter) && !lastCopies.test(letter);
+    return selection.isOfOtherGroup(letter) && !isLastCopy.test(letter);
   }
 
   /**
@@ -50,7 +51,7 @@ final class LetterRoutes {
    * @return the refusal, if there is no such route
    * @throws TransportException if the broker did not answer
    */
-  Optional<TransportException> prepare(Received letter) {
+  Optional<TransportException> prepareRoute(Received letter) {
     Map<String, String> headers = letter.headers();
     String origin = headers.get(DeadLetterHeaders.TOPIC);
     // A group that failed on a dead letter need not read the topic of the first original.
@@ -58,11 +59,11 @@ final class LetterRoutes {
         headers.containsKey(DeadLetterHeaders.GROUP)
             && headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1");
     return origin != null && readsOrigin
-        ? refusals.computeIfAbsent(origin, this::route)
+        ? refusalsByTopic.computeIfAbsent(origin, this::createRouteOrRefusal)
         : Optional.empty();
   }
 
-  private Optional<TransportException> route(String topic) {
+  private Optional<TransportException> createRouteOrRefusal(String topic) {
     try {
       queues.ifPresent(all -> all.routeReplays(topic, selection.group()));
       return Optional.empty();

@@ -34,35 +34,35 @@ final class LetterScan {
   private final BrokerAdmin admin;
   private final Selection selection;
   private final ReplayLimits limits;
-  private final RunTime time;
-  private final Consumer<ReplayProgress> progress;
+  private final RunTime runTime;
+  private final Consumer<ReplayProgress> progressListener;
   private final Set<String> otherGroups = new TreeSet<>();
-  private boolean sawGroup;
+  private boolean groupIsKnown;
   private boolean needsPosition = true;
 
   /** Why all retained letters are read, instead of those after the position of the replays. */
-  private @Nullable String caveat;
+  private @Nullable String unknownPositionWarning;
 
   LetterScan(
       Transport transport,
       Selection selection,
       ReplayLimits limits,
-      RunTime time,
-      Consumer<ReplayProgress> progress) {
+      RunTime runTime,
+      Consumer<ReplayProgress> progressListener) {
     this.transport = transport;
     this.admin = transport.admin();
     this.selection = selection;
     this.limits = limits;
-    this.time = time;
-    this.progress = progress;
+    this.runTime = runTime;
+    this.progressListener = progressListener;
   }
 
   /** Passes all records to a visitor; empty if the broker cannot do that without a member. */
   Optional<Ending> search(Consumer<Delivery> visitor) {
-    return browse()
+    return openCursor()
         .map(
             cursor ->
-                over(
+                readAndCloseCursor(
                     cursor,
                     Step.SEARCHING,
                     record -> {
@@ -74,8 +74,8 @@ final class LetterScan {
   /** Passes the letters of all groups to a visitor, as long as it returns true. */
   Ending read(Predicate<Received> visitor) {
     Marks marks = new Marks(selection, transport);
-    return search(marks::note)
-        .map(searched -> readAfter(searched, marks, visitor))
+    return search(marks::noteIfMark)
+        .map(searched -> readIfSearchCompleted(searched, marks, visitor))
         .orElseGet(() -> readAsMember(marks, visitor));
   }
 
@@ -87,13 +87,13 @@ final class LetterScan {
    */
   Ending readRevocably(Predicate<Received> visitor, Runnable revoke) {
     Marks marks = new Marks(selection, transport);
-    Predicate<Delivery> letters = letters(marks, visitor);
+    Predicate<Delivery> letters = toLetterVisitor(marks, visitor);
     AtomicBoolean wanted = new AtomicBoolean(true);
     Optional<Ending> searched =
         search(
             record -> {
-              marks.note(record);
-              if (!marks.hidesAny() && wanted.get() && !letters.test(record)) {
+              marks.noteIfMark(record);
+              if (!marks.mayHideAnyLetter() && wanted.get() && !letters.test(record)) {
                 wanted.set(false);
               }
             });
@@ -101,40 +101,40 @@ final class LetterScan {
       return readAsMember(marks, visitor);
     }
     Ending first = searched.get();
-    sawGroup |= !marks.isEmpty();
-    if (first.isComplete() && !marks.hidesAny()) {
+    groupIsKnown |= !marks.isEmpty();
+    if (first.isComplete() && !marks.mayHideAnyLetter()) {
       return wanted.get() ? first : new Ending(End.LIMIT, null, null, first.losses());
     }
     revoke.run();
-    return readAfter(first, marks, visitor);
+    return readIfSearchCompleted(first, marks, visitor);
   }
 
-  private Ending readAfter(Ending searched, Marks marks, Predicate<Received> visitor) {
+  private Ending readIfSearchCompleted(Ending searched, Marks marks, Predicate<Received> visitor) {
     return searched.isComplete() ? read(marks, Step.READING, visitor) : searched;
   }
 
   private Ending readAsMember(Marks marks, Predicate<Received> visitor) {
-    Countdown countdown = count();
-    sawGroup = true; // the group was counted, or is about to be created
-    MemberCursor member = new MemberCursor(transport, selection, limits, time, countdown);
-    Ending read = over(member, Step.READING, letters(marks, visitor));
+    Countdown countdown = countRecords();
+    groupIsKnown = true; // the group was counted, or is about to be created
+    MemberCursor member = new MemberCursor(transport, selection, limits, runTime, countdown);
+    Ending read = readAndCloseCursor(member, Step.READING, toLetterVisitor(marks, visitor));
     return read.end() == End.DONE
-        ? new Ending(End.DONE, null, countdown.doubt(), read.losses())
+        ? new Ending(End.DONE, null, countdown.uncertainEndWarning(), read.losses())
         : read;
   }
 
   /** The second pass, after a {@link #search} has found the marks. */
   Ending read(Marks marks, Step step, Predicate<Received> visitor) {
-    sawGroup |= !marks.isEmpty();
+    groupIsKnown |= !marks.isEmpty();
     BacklogCursor cursor =
-        browse()
+        openCursor()
             .orElseThrow(
                 () ->
                     new TransportException(
                         Verdict.REFUSED,
                         "Group %s was deleted or changed while it was read: try again"
-                            .formatted(selection.reader())));
-    return over(cursor, step, letters(marks, visitor));
+                            .formatted(selection.readingGroup())));
+    return readAndCloseCursor(cursor, step, toLetterVisitor(marks, visitor));
   }
 
   /** For a caller that only looks: if the replays' position is denied, all letters are read. */
@@ -143,34 +143,34 @@ final class LetterScan {
   }
 
   /** Why the letters that were read may include settled ones; null if they do not. */
-  @Nullable String caveat() {
-    return caveat;
+  @Nullable String unknownPositionWarning() {
+    return unknownPositionWarning;
   }
 
-  private Optional<BacklogCursor> browse() {
-    if (caveat != null) {
+  private Optional<BacklogCursor> openCursor() {
+    if (unknownPositionWarning != null) {
       return admin.browse(selection.topic());
     }
     try {
-      return admin.browse(selection.topic(), selection.reader());
+      return admin.browse(selection.topic(), selection.readingGroup());
     } catch (TransportException failed) {
       if (needsPosition || failed.verdict() != Verdict.REFUSED) {
         throw failed;
       }
       BacklogCursor all = admin.browse(selection.topic()).orElseThrow(() -> failed);
-      sawGroup = true; // the broker would not say whether it knows the group either
-      caveat =
+      groupIsKnown = true; // the broker would not say whether it knows the group either
+      unknownPositionWarning =
           "Dead letters that were already replayed or discarded may be included, and others may appear twice, because the position of group %s cannot be read. %s"
-              .formatted(selection.reader(), failed.getMessage());
-      log.warn("{}", caveat);
+              .formatted(selection.readingGroup(), failed.getMessage());
+      log.warn("{}", unknownPositionWarning);
       return Optional.of(all);
     }
   }
 
-  private Predicate<Delivery> letters(Marks marks, Predicate<Received> visitor) {
+  private Predicate<Delivery> toLetterVisitor(Marks marks, Predicate<Received> visitor) {
     return record -> {
       Received letter = record.asReceived();
-      if (!marks.isLetter(letter)) {
+      if (!marks.isUnsettledLetter(letter)) {
         return true;
       }
       noteGroup(letter);
@@ -178,18 +178,19 @@ final class LetterScan {
     };
   }
 
-  private Ending over(BacklogCursor cursor, Step step, Predicate<Delivery> visitor) {
+  private Ending readAndCloseCursor(BacklogCursor cursor, Step step, Predicate<Delivery> visitor) {
     try (cursor) {
       try {
-        return new Ending(pass(cursor, step, visitor), null, null, List.copyOf(cursor.losses()));
+        return new Ending(
+            readCursor(cursor, step, visitor), null, null, List.copyOf(cursor.losses()));
       } catch (RuntimeException broken) {
         log.debug("Reading the dead letters of {} stops", selection.topic(), broken);
-        return new Ending(End.TROUBLE, described(broken), null, List.copyOf(cursor.losses()));
+        return new Ending(End.TROUBLE, describeFailure(broken), null, List.copyOf(cursor.losses()));
       }
     }
   }
 
-  private static String described(RuntimeException broken) {
+  private static String describeFailure(RuntimeException broken) {
     if (Thread.currentThread().isInterrupted()) {
       return "the thread that reads was interrupted";
     }
@@ -198,13 +199,13 @@ final class LetterScan {
         : "the selection or a listener failed: " + broken;
   }
 
-  private End pass(BacklogCursor cursor, Step step, Predicate<Delivery> visitor) {
+  private End readCursor(BacklogCursor cursor, Step step, Predicate<Delivery> visitor) {
     long total = cursor.size();
     return CursorPass.read(
         cursor,
-        time::isOver,
+        runTime::isOver,
         visitor,
-        done -> progress.accept(new ReplayProgress(step, done, total)));
+        done -> progressListener.accept(new ReplayProgress(step, done, total)));
   }
 
   /**
@@ -213,37 +214,40 @@ final class LetterScan {
    * @throws TransportException REFUSED if one still does after a wait, or if a count is needed and
    *     refused
    */
-  Countdown count() {
-    long since = time.now();
+  Countdown countRecords() {
+    long since = runTime.nowNanos();
     while (true) {
-      if (!isHeld()) {
-        Countdown counted = backlog();
-        if (!isHeld()) {
+      if (!isHeldByOtherMember()) {
+        Countdown counted = countdownFromBacklog();
+        if (!isHeldByOtherMember()) {
           return counted;
         }
       }
-      if (time.isOver() || time.hasPassed(since, limits.takeoverTimeout()) || !time.pause()) {
+      if (runTime.isOver()
+          || runTime.hasPassed(since, limits.takeoverTimeout())
+          || !runTime.pauseBeforeRetry()) {
         throw new TransportException(
             Verdict.REFUSED,
             "The dead letters of %s cannot be counted while another member of group %s reads them. Try again when it has ended"
-                .formatted(selection.topic(), selection.reader()));
+                .formatted(selection.topic(), selection.readingGroup()));
       }
     }
   }
 
-  private boolean isHeld() {
-    return admin.holdsUncounted(selection.topic(), selection.reader());
+  private boolean isHeldByOtherMember() {
+    return admin.holdsUncounted(selection.topic(), selection.readingGroup());
   }
 
-  private Countdown backlog() {
+  private Countdown countdownFromBacklog() {
     try {
-      return Countdown.of(admin.backlog(selection.topic(), selection.reader()));
+      return Countdown.of(admin.backlog(selection.topic(), selection.readingGroup()));
     } catch (TransportException uncounted) {
-      if (limits.needsCount() || (limits.dryRun() && limits.needsGroup() && lacksReader())) {
+      if (limits.needsCount()
+          || (limits.dryRun() && limits.needsGroup() && isReadingGroupMissing())) {
         throw new TransportException(
             uncounted.verdict(),
             "The dead letters of %s are read as group %s, for which they cannot be counted: %s"
-                .formatted(selection.group(), selection.reader(), uncounted.getMessage()),
+                .formatted(selection.group(), selection.readingGroup(), uncounted.getMessage()),
             uncounted);
       }
       return Countdown.unknown(String.valueOf(uncounted.getMessage()));
@@ -251,31 +255,34 @@ final class LetterScan {
   }
 
   /** Whether joining would create the reading group; false if the broker does not say. */
-  private boolean lacksReader() {
+  private boolean isReadingGroupMissing() {
     TopicSpec spec =
         TopicSpec.of(selection.topic())
             .lanes(transport.lanes(selection.topic()))
-            .groups(selection.reader());
+            .groups(selection.readingGroup());
     try {
       return !admin.plan(spec).parts(Part.State.MISSING).isEmpty();
     } catch (TransportException unknown) {
-      log.debug("Whether group {} exists is not known", selection.reader(), unknown);
+      log.debug("Whether group {} exists is not known", selection.readingGroup(), unknown);
       return false;
     }
   }
 
-  /** Notes the group of a letter, for {@link #unknownGroup}. */
+  /** Notes the group of a letter, for {@link #describeUnknownGroup}. */
   void noteGroup(Received letter) {
     if (!selection.isOfOtherGroup(letter)) {
-      sawGroup = true;
+      groupIsKnown = true;
     } else if (otherGroups.size() < MAX_NAMED_GROUPS) {
       otherGroups.add(letter.headers().getOrDefault(DeadLetterHeaders.GROUP, ""));
     }
   }
 
   /** After a complete pass: the error if neither a letter nor the broker knows the group. */
-  @Nullable String unknownGroup() {
-    if (sawGroup || !limits.needsGroup() || knows(selection.reader()) || knows(selection.group())) {
+  @Nullable String describeUnknownGroup() {
+    if (groupIsKnown
+        || !limits.needsGroup()
+        || isGroupKnownToBroker(selection.readingGroup())
+        || isGroupKnownToBroker(selection.group())) {
       return null;
     }
     return "The broker does not know group %s, and no dead letter in %s names it. Check its name%s"
@@ -289,7 +296,7 @@ final class LetterScan {
    * Whether the broker knows the group. A refusal counts as no, since an operator may have no
    * permission for the group that failed.
    */
-  private boolean knows(String group) {
+  private boolean isGroupKnownToBroker(String group) {
     try {
       return admin.knowsGroup(selection.topic(), group);
     } catch (TransportException failed) {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LetterSender implements AutoCloseable {
   /** The most letters being sent, which is also how many may be replayed twice after a crash. */
-  static final int WINDOW = 100;
+  static final int MAX_LETTERS_IN_FLIGHT = 100;
 
   private static final int MAX_REFUSED_KEYS = 10_000;
 
@@ -38,7 +38,8 @@ final class LetterSender implements AutoCloseable {
     this.selection = selection;
     this.tally = tally;
     this.routes = new LetterRoutes(broker.transport(), selection);
-    this.producer = new ProducerBuilder(broker, selection.reader()).window(10_000, 1L << 30).open();
+    this.producer =
+        new ProducerBuilder(broker, selection.readingGroup()).window(10_000, 1L << 30).open();
   }
 
   /**
@@ -50,15 +51,15 @@ final class LetterSender implements AutoCloseable {
   }
 
   /**
-   * Returns REPLAYED if a selected letter can be passed to {@link #toOrigin}, and otherwise why it
-   * stays.
+   * Returns REPLAYED if a selected letter can be passed to {@link #sendToOriginalTopic}, and
+   * otherwise why it stays.
    */
-  Fate admit(Received letter) {
+  Fate admitForReplay(Received letter) {
     if (letter.key().filter(refusedKeys::contains).isPresent()) {
       return Fate.KEY_WAITS;
     }
-    Optional<TransportException> unroutable = routes.prepare(letter);
-    unroutable.ifPresent(tally::refusedWith);
+    Optional<TransportException> unroutable = routes.prepareRoute(letter);
+    unroutable.ifPresent(tally::recordRefusal);
     return unroutable.isPresent() ? Fate.REFUSED : Fate.REPLAYED;
   }
 
@@ -66,8 +67,8 @@ final class LetterSender implements AutoCloseable {
    * Where a filter of the broker could drop the letter, the group gets a copy that passes every
    * filter. Plain clients cannot select that copy by its tag, so other groups get the usual one.
    */
-  CompletableFuture<Receipt> toOrigin(Received letter) {
-    Message message = selection.toOrigin(letter);
+  CompletableFuture<Receipt> sendToOriginalTopic(Received letter) {
+    Message message = selection.copyForOriginalTopic(letter);
     if (selection.change().onlyToGroup() || letter.tag().isEmpty() || !routes.mayBeFiltered()) {
       return producer.send(message);
     }
@@ -76,8 +77,8 @@ final class LetterSender implements AutoCloseable {
         .thenCombine(producer.send(selection.forOtherGroups(message)), (own, others) -> own);
   }
 
-  CompletableFuture<Receipt> toTheEnd(Received letter) {
-    return producer.send(selection.toTheEnd(letter));
+  CompletableFuture<Receipt> sendBackToDeadLetters(Received letter) {
+    return producer.send(selection.copyForWriteBack(letter));
   }
 
   /**
@@ -92,7 +93,7 @@ final class LetterSender implements AutoCloseable {
       return false;
     }
     letter.key().ifPresent(refusedKeys::add);
-    tally.refusedWith(cause);
+    tally.recordRefusal(cause);
     return true;
   }
 

@@ -29,7 +29,7 @@ final class MarkingRun {
   private final Connected broker;
   private final Selection selection;
   private final ReplayLimits limits;
-  private final RunTime time;
+  private final RunTime runTime;
   private final Marks marks;
   private final ReplayTally tally;
   private final LetterSender sender;
@@ -38,124 +38,125 @@ final class MarkingRun {
   private final List<Received> batch = new ArrayList<>();
 
   private final Set<String> keysOfBatch = new HashSet<>();
-  private long bytes;
-  private int chosen;
-  private @Nullable String trouble;
+  private long batchBytes;
+  private int selectedCount;
+  private @Nullable String firstFailure;
 
   MarkingRun(
       Connected broker,
       Selection selection,
       ReplayLimits limits,
-      RunTime time,
+      RunTime runTime,
       Marks marks,
       ReplayTally tally,
       LetterSender sender) {
     this.broker = broker;
     this.selection = selection;
     this.limits = limits;
-    this.time = time;
+    this.runTime = runTime;
     this.marks = marks;
     this.tally = tally;
     this.sender = sender;
   }
 
   Ending run(LetterScan scan) {
-    Ending read = scan.read(marks, Step.CHANGING, this::take);
+    Ending read = scan.read(marks, Step.CHANGING, this::processLetter);
     try {
-      if (read.trouble() == null && trouble == null) {
-        flush();
+      if (read.failureText() == null && firstFailure == null) {
+        flushBatch();
       }
     } catch (RuntimeException broken) {
-      fail("the run broke: " + broken);
+      recordFailure("the run broke: " + broken);
     }
-    return trouble == null ? read : read.failed(trouble);
+    return firstFailure == null ? read : read.withFailure(firstFailure);
   }
 
-  private boolean take(Received letter) {
-    Fate fate = selection.fate(letter);
+  private boolean processLetter(Received letter) {
+    Fate fate = selection.decideFate(letter);
     if (fate != Fate.REPLAYED) {
       tally.add(letter, fate);
       return true;
     }
-    if (batch.size() >= LetterSender.WINDOW
-        || bytes >= BATCH_BYTES
+    if (batch.size() >= LetterSender.MAX_LETTERS_IN_FLIGHT
+        || batchBytes >= BATCH_BYTES
         || (!selection.change().discards()
             && letter.key().filter(keysOfBatch::contains).isPresent())) {
-      flush();
+      flushBatch();
     }
-    Fate admitted = selection.change().discards() ? fate : sender.admit(letter);
+    Fate admitted = selection.change().discards() ? fate : sender.admitForReplay(letter);
     if (admitted != Fate.REPLAYED) {
       tally.add(letter, admitted);
     } else {
       batch.add(letter);
-      bytes += letter.body().length;
+      batchBytes += letter.body().length;
       letter.key().ifPresent(keysOfBatch::add);
     }
-    return ++chosen < limits.limit() && trouble == null;
+    return ++selectedCount < limits.maxLetters() && firstFailure == null;
   }
 
-  private void flush() {
+  private void flushBatch() {
     List<Received> letters = List.copyOf(batch);
     batch.clear();
     keysOfBatch.clear();
-    bytes = 0;
-    mark(selection.change().discards() ? letters : replay(letters));
+    batchBytes = 0;
+    writeMarks(selection.change().discards() ? letters : replayAndAwaitConfirms(letters));
   }
 
   /** Returns the letters that their topics have confirmed. */
-  private List<Received> replay(List<Received> letters) {
-    List<CompletableFuture<Receipt>> sends = letters.stream().map(sender::toOrigin).toList();
+  private List<Received> replayAndAwaitConfirms(List<Received> letters) {
+    List<CompletableFuture<Receipt>> sends =
+        letters.stream().map(sender::sendToOriginalTopic).toList();
     List<Received> confirmed = new ArrayList<>();
     for (int i = 0; i < letters.size(); i++) {
       Received letter = letters.get(i);
-      Throwable failure = failureOf(sends.get(i));
+      Throwable failure = awaitFailureOrNull(sends.get(i));
       if (failure == null) {
         confirmed.add(letter);
       } else if (sender.noteRefusal(letter, failure)) {
         tally.add(letter, Fate.REFUSED);
       } else {
-        fail("message " + letter.id() + " was not confirmed: " + failure);
+        recordFailure("message " + letter.id() + " was not confirmed: " + failure);
       }
     }
     return confirmed;
   }
 
-  private void mark(List<Received> letters) {
+  private void writeMarks(List<Received> letters) {
     List<Outgoing> records =
         letters.stream()
-            .map(letter -> marks.of(letter, broker.machine().clock().instant()))
+            .map(letter -> marks.createLetterMark(letter, broker.machine().clock().instant()))
             .toList();
     List<CompletableFuture<Receipt>> sends =
         records.stream().map(broker.transport()::send).toList();
-    long since = time.now();
+    long since = runTime.nowNanos();
     for (int i = 0; i < letters.size(); i++) {
-      Throwable failure = failureOf(sends.get(i));
-      while (failure != null && mayRepeat(failure, since)) {
-        failure = failureOf(broker.transport().send(records.get(i)));
+      Throwable failure = awaitFailureOrNull(sends.get(i));
+      while (failure != null && pauseIfRetryable(failure, since)) {
+        failure = awaitFailureOrNull(broker.transport().send(records.get(i)));
       }
       if (failure == null || !selection.change().discards()) {
         tally.add(letters.get(i), Fate.REPLAYED);
       }
       if (failure != null) {
-        tally.comesAgain();
-        fail(
+        tally.countUnacknowledged();
+        recordFailure(
             "dead letter %s may stay, as its mark was not confirmed: %s"
                 .formatted(letters.get(i).id(), failure));
       }
     }
   }
 
-  private boolean mayRepeat(Throwable failure, long since) {
+  private boolean pauseIfRetryable(Throwable failure, long since) {
     return failure instanceof TransportException sent
         && sent.verdict() != Verdict.REFUSED
-        && !time.isOver()
-        && !time.hasPassed(since, limits.arrivalTimeout())
-        && time.pause();
+        && !runTime.isOver()
+        && !runTime.hasPassed(since, limits.arrivalTimeout())
+        && runTime.pauseBeforeRetry();
   }
 
-  private @Nullable Throwable failureOf(CompletableFuture<Receipt> send) {
+  private @Nullable Throwable awaitFailureOrNull(CompletableFuture<Receipt> send) {
     try {
-      time.await(send);
+      runTime.awaitSend(send);
       return null;
     } catch (ExecutionException failed) {
       return failed.getCause() == null ? failed : failed.getCause();
@@ -164,7 +165,7 @@ final class MarkingRun {
     }
   }
 
-  private void fail(String why) {
-    trouble = trouble == null ? why : trouble;
+  private void recordFailure(String why) {
+    firstFailure = firstFailure == null ? why : firstFailure;
   }
 }

@@ -35,93 +35,97 @@ import org.jspecify.annotations.Nullable;
  */
 final class Marks {
   /** A run adds no marks beyond this number: it writes the letters back, which removes all. */
-  static final int MAX_WRITTEN = 10_000;
+  static final int MAX_WRITTEN_MARKS = 10_000;
 
   /**
    * The most marks that are read, with room for those of concurrent runs. The letters of further
    * marks are shown again.
    */
-  private static final int MAX_READ = 5 * MAX_WRITTEN;
+  private static final int MAX_READ_MARKS = 5 * MAX_WRITTEN_MARKS;
 
-  private static final String HEADER = DeadLetterHeaders.PREFIX + "settled";
-  private static final String POSITION_HEADER = HEADER + "-before";
-  private static final Pattern POSITION = Pattern.compile("([0-9]{1,18}) (.+)");
-  private static final int MAX_ID = 100;
+  private static final String SETTLED_HEADER = DeadLetterHeaders.PREFIX + "settled";
+  private static final String POSITION_HEADER = SETTLED_HEADER + "-before";
+  private static final Pattern POSITION_PATTERN = Pattern.compile("([0-9]{1,18}) (.+)");
+  private static final int MAX_ID_CHARS = 100;
 
   private final String topic;
   private final String source;
-  private final Set<String> settled = new HashSet<>();
+  private final Set<String> settledLetters = new HashSet<>();
 
   /**
    * The broker's support for positions that expire; null if it keeps them permanently, so that
    * there are no position marks.
    */
-  private final @Nullable ExpiringPositions expiring;
+  private final @Nullable ExpiringPositions expiringPositions;
 
   /** By lane: the highest position mark, and the position of the first record that was noted. */
   private final Map<Integer, Long> settledBefore = new HashMap<>();
 
-  private final Map<Integer, Long> first = new HashMap<>();
+  private final Map<Integer, Long> firstPositionByLane = new HashMap<>();
   private @Nullable String logId;
 
   Marks(Selection selection, Transport transport) {
-    this.expiring = transport.capability(ExpiringPositions.class).orElse(null);
+    this.expiringPositions = transport.capability(ExpiringPositions.class).orElse(null);
     this.topic = selection.topic();
     this.source = selection.group() + ".settled";
   }
 
   /** Notes a record if it is a mark of this group. Decodes no headers of most letters. */
-  void note(Delivery record) {
-    if (expiring != null && !first.containsKey(record.lane())) {
-      first.put(record.lane(), position(record.asReceived()));
+  void noteIfMark(Delivery record) {
+    if (expiringPositions != null && !firstPositionByLane.containsKey(record.lane())) {
+      firstPositionByLane.put(record.lane(), numericPosition(record.asReceived()));
     }
     if (record.body().length > 0
         || record.key() != null
         || !source.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
       return;
     }
-    String letter = record.headers().get(HEADER);
-    if (letter != null && settled.size() < MAX_READ) {
-      settled.add(letter);
+    String letter = record.headers().get(SETTLED_HEADER);
+    if (letter != null && settledLetters.size() < MAX_READ_MARKS) {
+      settledLetters.add(letter);
     }
-    Matcher before = POSITION.matcher(record.headers().getOrDefault(POSITION_HEADER, ""));
-    if (expiring != null && before.matches() && before.group(2).equals(logId())) {
-      long position = Math.min(Long.parseLong(before.group(1)), position(record.asReceived()));
+    Matcher before = POSITION_PATTERN.matcher(record.headers().getOrDefault(POSITION_HEADER, ""));
+    if (expiringPositions != null && before.matches() && before.group(2).equals(logId())) {
+      long position =
+          Math.min(Long.parseLong(before.group(1)), numericPosition(record.asReceived()));
       settledBefore.merge(record.lane(), position, Math::max);
     }
   }
 
   private String logId() {
     if (logId == null) {
-      logId = Objects.requireNonNull(expiring).logId(topic);
+      logId = Objects.requireNonNull(expiringPositions).logId(topic);
     }
     return logId;
   }
 
   /** The position of a record as a number. It works only for a broker whose positions expire. */
-  static long position(Received record) {
+  static long numericPosition(Received record) {
     return Long.parseLong(record.origin().position());
   }
 
   /** How many single letters are marked. */
   int size() {
-    return settled.size();
+    return settledLetters.size();
   }
 
   /** Whether no mark of this group was noted. */
   boolean isEmpty() {
-    return settled.isEmpty() && settledBefore.isEmpty();
+    return settledLetters.isEmpty() && settledBefore.isEmpty();
   }
 
   /** Whether any of the noted records may be a settled letter. */
-  boolean hidesAny() {
-    return !settled.isEmpty() || (!settledBefore.isEmpty() && !forgottenPositions().isEmpty());
+  boolean mayHideAnyLetter() {
+    return !settledLetters.isEmpty()
+        || (!settledBefore.isEmpty() && !forgottenPositions().isEmpty());
   }
 
   /** The position marks that are ahead of where the reading began, by lane. */
   Map<Integer, Long> forgottenPositions() {
     Map<Integer, Long> ahead = new HashMap<>(settledBefore);
-    ahead.entrySet().removeIf(mark -> mark.getValue() <= first.getOrDefault(mark.getKey(), 0L));
+    ahead
+        .entrySet()
+        .removeIf(mark -> mark.getValue() <= firstPositionByLane.getOrDefault(mark.getKey(), 0L));
     return ahead;
   }
 
@@ -131,24 +135,27 @@ final class Marks {
   }
 
   /** Whether a record is a dead letter, of any group, that no noted mark has settled. */
-  boolean isLetter(Received record) {
+  boolean isUnsettledLetter(Received record) {
     return !Watermark.is(record)
-        && (settled.isEmpty() || !settled.contains(identity(record)))
-        && (settledBefore.isEmpty() || position(record) >= settledBefore(record.origin().lane()));
+        && (settledLetters.isEmpty() || !settledLetters.contains(identityOf(record)))
+        && (settledBefore.isEmpty()
+            || numericPosition(record) >= settledBefore(record.origin().lane()));
   }
 
   /** The mark of a letter. */
-  Outgoing of(Received letter, Instant now) {
+  Outgoing createLetterMark(Received letter, Instant now) {
     Received.Origin at = letter.origin();
-    return mark(at.lane(), at.position(), HEADER, identity(letter), now);
+    return createMarkRecord(at.lane(), at.position(), SETTLED_HEADER, identityOf(letter), now);
   }
 
   /** The mark of all letters of a lane before a position. */
-  Outgoing before(int lane, long position, Instant now) {
-    return mark(lane, "before-" + position, POSITION_HEADER, position + " " + logId(), now);
+  Outgoing createPositionMark(int lane, long position, Instant now) {
+    return createMarkRecord(
+        lane, "before-" + position, POSITION_HEADER, position + " " + logId(), now);
   }
 
-  private Outgoing mark(int lane, String name, String header, String value, Instant now) {
+  private Outgoing createMarkRecord(
+      int lane, String name, String header, String value, Instant now) {
     LaneNumber nothingSent = new LaneNumber(lane, 1, 0, List.of(), 0, LaneNumber.NOT_KNOWN);
     Watermark last = new Watermark(source, 1, nothingSent, now.toEpochMilli(), 1, true);
     Map<String, String> headers =
@@ -160,8 +167,12 @@ final class Marks {
    * Identifies a letter by lane, position and id. The id is needed because a mirror of the topic
    * has other messages at the same positions.
    */
-  private static String identity(Received letter) {
+  private static String identityOf(Received letter) {
     Received.Origin at = letter.origin();
-    return at.lane() + "/" + at.position() + " " + UserText.shown(letter.id(), MAX_ID);
+    return at.lane()
+        + "/"
+        + at.position()
+        + " "
+        + UserText.truncateAndEscape(letter.id(), MAX_ID_CHARS);
   }
 }

@@ -27,7 +27,7 @@ import java.util.Set;
  * nothing. Its end is the broker's count, and silence only if there is none.
  */
 final class MemberCursor implements BacklogCursor, LaneListener {
-  private static final int BATCH = 8;
+  private static final int LETTERS_PER_POLL = 8;
 
   private final ReplayLimits limits;
   private final GroupReader reader;
@@ -37,9 +37,9 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   private final Set<Integer> lanes = new HashSet<>();
 
   /** How often each letter was returned, and how often the broker will deliver it again. */
-  private final Map<InLane, Integer> returned = new HashMap<>();
+  private final Map<InLane, Integer> timesReturned = new HashMap<>();
 
-  private final Map<InLane, Integer> repeats = new HashMap<>();
+  private final Map<InLane, Integer> expectedRedeliveries = new HashMap<>();
 
   private record InLane(int lane, String id) {}
 
@@ -53,7 +53,8 @@ final class MemberCursor implements BacklogCursor, LaneListener {
     this.countdown = countdown;
     this.subscription =
         transport.subscribe(
-            new SubscriptionSpec(selection.topic(), selection.reader(), limits.maxUnacknowledged()),
+            new SubscriptionSpec(
+                selection.topic(), selection.readingGroup(), limits.maxUnacknowledged()),
             this);
     this.reader = new GroupReader(subscription, limits, time, countdown);
     try {
@@ -75,56 +76,59 @@ final class MemberCursor implements BacklogCursor, LaneListener {
     Optional<Prefetching> prefetching = subscription.capability(Prefetching.class);
     int room =
         prefetching.isPresent()
-            ? BATCH
-            : (int) Math.min(BATCH, limits.maxUnacknowledged() - countdown.passed());
-    requireMore(room);
+            ? LETTERS_PER_POLL
+            : (int)
+                Math.min(LETTERS_PER_POLL, limits.maxUnacknowledged() - countdown.passedCount());
+    failIfNoMoreCanArrive(room);
     prefetching.ifPresent(ahead -> ahead.reportDemand(true, Set.copyOf(lanes)));
     List<Delivery> fresh = new ArrayList<>();
     for (Delivery delivery : reader.poll(room, wait)) {
-      reader.progressed();
+      reader.recordProgress();
       InLane letter = new InLane(delivery.lane(), delivery.asReceived().id());
-      if (repeats.getOrDefault(letter, 0) > 0) {
-        repeats.merge(letter, -1, Integer::sum);
+      if (expectedRedeliveries.getOrDefault(letter, 0) > 0) {
+        expectedRedeliveries.merge(letter, -1, Integer::sum);
       } else {
-        returned.merge(letter, 1, Integer::sum);
-        countdown.pass(delivery.lane());
+        timesReturned.merge(letter, 1, Integer::sum);
+        countdown.countPassedRecord(delivery.lane());
         fresh.add(delivery);
       }
     }
     return fresh;
   }
 
-  private void requireMore(int room) {
+  private void failIfNoMoreCanArrive(int room) {
     if (room == 0) {
-      throw incomplete("no more are read without acknowledging them");
+      throw incompleteReadFailure("no more are read without acknowledging them");
     }
-    if (countdown.isKnown() && reader.isSilentFor(limits.quiet())) {
+    if (countdown.isKnown() && reader.isSilentFor(limits.quietTime())) {
       Optional<String> limit =
           lanes.stream()
               .map(Capabilities.lanePausing(subscription)::laneLimit)
               .flatMap(Optional::stream)
               .findFirst();
       if (limit.isPresent()) {
-        throw incomplete("a lane delivers no more without acknowledgements, as " + limit.get());
+        throw incompleteReadFailure(
+            "a lane delivers no more without acknowledgements, as " + limit.get());
       }
       if (reader.isOverdue()) {
-        throw incomplete(subscription.readFailure().orElse("another reader may hold the rest"));
+        throw incompleteReadFailure(
+            subscription.readFailure().orElse("another reader may hold the rest"));
       }
     }
   }
 
-  private TransportException incomplete(String why) {
+  private TransportException incompleteReadFailure(String why) {
     String of = countdown.isKnown() ? " of " + countdown.total() : "";
     return new TransportException(
         Verdict.UNKNOWN,
         "only %d%s dead letters were read: %s. A replay or discard without a dry run reads all"
-            .formatted(countdown.passed(), of, why));
+            .formatted(countdown.passedCount(), of, why));
   }
 
   @Override
   public boolean isAtEnd() {
     return countdown.isKnown()
-        ? reader.isCountedOut(lane -> false)
+        ? reader.hasReadAllCounted(lane -> false)
         : reader.isQuiet(lanes.isEmpty());
   }
 
@@ -141,7 +145,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   @Override
   public void assigned(Set<Integer> fresh) {
     lanes.addAll(fresh);
-    reader.progressed();
+    reader.recordProgress();
   }
 
   @Override
@@ -151,10 +155,10 @@ final class MemberCursor implements BacklogCursor, LaneListener {
 
   @Override
   public void lost(Set<Integer> gone) {
-    returned.forEach(
+    timesReturned.forEach(
         (letter, times) -> {
           if (gone.contains(letter.lane)) {
-            repeats.put(letter, times);
+            expectedRedeliveries.put(letter, times);
           }
         });
   }

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 /** Warns that a replay also reaches the groups that did not fail. */
 final class OtherGroups {
   private static final Logger log = LoggerFactory.getLogger(OtherGroups.class);
-  private static final int MAX_WARNING = 2_000;
+  private static final int MAX_WARNING_CHARS = 2_000;
 
   private OtherGroups() {}
 
@@ -21,14 +21,14 @@ final class OtherGroups {
   static List<String> warn(BrokerAdmin admin, Collection<String> topics, String group) {
     List<String> warnings =
         topics.stream()
-            .flatMap(topic -> warning(admin, topic, group).stream())
-            .map(warning -> UserText.shown(warning, MAX_WARNING))
+            .flatMap(topic -> warningForTopic(admin, topic, group).stream())
+            .map(warning -> UserText.truncateAndEscape(warning, MAX_WARNING_CHARS))
             .toList();
     warnings.forEach(warning -> log.warn("{}", warning));
     return warnings;
   }
 
-  private static Optional<String> warning(BrokerAdmin admin, String topic, String group) {
+  private static Optional<String> warningForTopic(BrokerAdmin admin, String topic, String group) {
     String advice = "To spare them, replay with onlyToGroup() or --only-group";
     try {
       List<String> others = admin.groups(topic).stream().filter(one -> !one.equals(group)).toList();

@@ -34,7 +34,7 @@ final class PositionMarks {
    * How many records before the position are searched for the last mark. Without that search,
    * groups that share a topic would answer each other's marks with new ones.
    */
-  private static final int LOOK_BACK = 16;
+  private static final int LOOK_BACK_RECORDS = 16;
 
   private final Connected broker;
   private final ExpiringPositions positions;
@@ -42,9 +42,9 @@ final class PositionMarks {
   private final Marks marks;
 
   /** By lane: the position after the last acknowledged record, and how far a mark must reach. */
-  private final Map<Integer, Long> reached = new HashMap<>();
+  private final Map<Integer, Long> acknowledgedUpToByLane = new HashMap<>();
 
-  private final Map<Integer, Long> needed = new HashMap<>();
+  private final Map<Integer, Long> markNeededUpToByLane = new HashMap<>();
 
   /**
    * Creates the position marks of one run.
@@ -59,23 +59,23 @@ final class PositionMarks {
   }
 
   /** Gives the broker back the positions that it has forgotten; returns whether it did. */
-  boolean restore() {
-    return advance(marks.forgottenPositions());
+  boolean restoreForgottenPositions() {
+    return tryAdvanceGroup(marks.forgottenPositions());
   }
 
   /**
    * Moves the group to these positions, and returns whether it did. The marks hide their letters
    * wherever the group stands, so a failure does no harm.
    */
-  private boolean advance(Map<Integer, Long> to) {
+  private boolean tryAdvanceGroup(Map<Integer, Long> to) {
     if (to.isEmpty()) {
       return false;
     }
     try {
-      positions.advance(selection.topic(), selection.reader(), to);
+      positions.advanceGroup(selection.topic(), selection.readingGroup(), to);
       return true;
     } catch (TransportException failed) {
-      log.debug("Group {} was not moved to its marks", selection.reader(), failed);
+      log.debug("Group {} was not moved to its marks", selection.readingGroup(), failed);
       return false;
     }
   }
@@ -86,22 +86,22 @@ final class PositionMarks {
    *
    * @return a warning if it failed
    */
-  Optional<String> record(Duration timeout) {
+  Optional<String> markCurrentPosition(Duration timeout) {
     boolean interrupted = Thread.interrupted();
     Duration least = RunTime.DRAIN_TIMEOUT;
     RunTime time =
         new RunTime(
             broker.machine(), interrupted || timeout.compareTo(least) < 0 ? least : timeout);
     try {
-      lookBack(time);
-      write(time);
+      readLastAcknowledged(time);
+      writePositionMarks(time);
       return Optional.empty();
     } catch (ExecutionException failed) {
-      return Optional.of(warn(String.valueOf(failed.getCause())));
+      return Optional.of(warnOfUnrecordedPosition(String.valueOf(failed.getCause())));
     } catch (TimeoutException late) {
-      return Optional.of(warn("the broker did not answer in time"));
+      return Optional.of(warnOfUnrecordedPosition("the broker did not answer in time"));
     } catch (RuntimeException failed) {
-      return Optional.of(warn(failed.toString()));
+      return Optional.of(warnOfUnrecordedPosition(failed.toString()));
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -109,52 +109,56 @@ final class PositionMarks {
     }
   }
 
-  private void lookBack(RunTime time) throws TimeoutException {
+  private void readLastAcknowledged(RunTime time) throws TimeoutException {
     try (BacklogCursor cursor =
-        positions.lastAcknowledged(selection.topic(), selection.reader(), LOOK_BACK)) {
-      if (CursorPass.read(cursor, time::isOver, this::note, done -> {}) != End.DONE) {
+        positions.browseLastAcknowledged(
+            selection.topic(), selection.readingGroup(), LOOK_BACK_RECORDS)) {
+      if (CursorPass.read(cursor, time::isOver, this::noteAcknowledgedRecord, done -> {})
+          != End.DONE) {
         throw new TimeoutException();
       }
     }
   }
 
-  private boolean note(Delivery delivery) {
-    marks.note(delivery);
+  private boolean noteAcknowledgedRecord(Delivery delivery) {
+    marks.noteIfMark(delivery);
     Received record = delivery.asReceived();
-    long position = Marks.position(record);
-    reached.put(delivery.lane(), position + 1);
-    needed.putIfAbsent(delivery.lane(), position); // for the letters before those that are read
+    long position = Marks.numericPosition(record);
+    acknowledgedUpToByLane.put(delivery.lane(), position + 1);
+    markNeededUpToByLane.putIfAbsent(
+        delivery.lane(), position); // for the letters before those that are read
     if (!Watermark.is(record) && !selection.isOfOtherGroup(record)) {
-      needed.put(delivery.lane(), position + 1);
+      markNeededUpToByLane.put(delivery.lane(), position + 1);
     }
     return true;
   }
 
   /** Where a mark is the group's next record, the group passes it, so that no backlog is left. */
-  private void write(RunTime time) throws ExecutionException, TimeoutException {
+  private void writePositionMarks(RunTime time) throws ExecutionException, TimeoutException {
     Instant now = broker.machine().clock().instant();
     Map<CompletableFuture<Receipt>, Long> sends = new HashMap<>();
-    reached.forEach(
+    acknowledgedUpToByLane.forEach(
         (lane, position) -> {
-          if (needed.getOrDefault(lane, 0L) > marks.settledBefore(lane)) {
-            sends.put(broker.transport().send(marks.before(lane, position, now)), position);
+          if (markNeededUpToByLane.getOrDefault(lane, 0L) > marks.settledBefore(lane)) {
+            sends.put(
+                broker.transport().send(marks.createPositionMark(lane, position, now)), position);
           }
         });
     Map<Integer, Long> passed = new HashMap<>();
     for (Map.Entry<CompletableFuture<Receipt>, Long> send : sends.entrySet()) {
-      time.await(send.getKey());
+      time.awaitSend(send.getKey());
       Receipt stored = send.getKey().join();
       if (stored.position().equals(send.getValue().toString())) {
         passed.put(stored.lane(), send.getValue() + 1);
       }
     }
-    var unused = advance(passed);
+    var unused = tryAdvanceGroup(passed);
   }
 
-  private String warn(String seen) {
+  private String warnOfUnrecordedPosition(String seen) {
     String warning =
         "The position of group %s could not be recorded in topic %s. Dead letters that were replayed or discarded will return if the broker deletes that idle group, as Kafka does after offsets.retention.minutes. Remove the cause, and run any replay or discard before then. The cause: %s"
-            .formatted(selection.reader(), selection.topic(), seen);
+            .formatted(selection.readingGroup(), selection.topic(), seen);
     log.warn("{}", warning);
     return warning;
   }

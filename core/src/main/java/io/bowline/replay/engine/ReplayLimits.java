@@ -6,20 +6,20 @@ import java.time.Duration;
 /**
  * The limits of a run.
  *
- * @param limit how many letters it reads, replays or discards at most
+ * @param maxLetters how many letters it reads, replays or discards at most
  * @param dryRun whether it changes nothing
  * @param timeout for all its passes together
- * @param quiet how long nothing new must arrive before the end is assumed
+ * @param quietTime how long nothing new must arrive before the end is assumed
  * @param arrivalTimeout the same time while a lane or letter must still arrive
  * @param maxUnacknowledged how many letters a member reads without acknowledging them
  * @param needsCount whether it is refused if the broker cannot count the letters
  * @param needsGroup whether it fails for a group that neither the broker nor a letter names
  */
 public record ReplayLimits(
-    int limit,
+    int maxLetters,
     boolean dryRun,
     Duration timeout,
-    Duration quiet,
+    Duration quietTime,
     Duration arrivalTimeout,
     int maxUnacknowledged,
     boolean needsCount,

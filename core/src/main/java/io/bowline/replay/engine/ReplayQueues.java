@@ -17,44 +17,44 @@ import java.util.stream.Collectors;
  * of arrival; those without a key are sent concurrently. Pure; confined to the replaying thread.
  */
 final class ReplayQueues {
-  private final Map<String, Deque<Letter>> keyed = new HashMap<>();
-  private final List<Letter> unkeyed = new ArrayList<>();
-  private int letters;
+  private final Map<String, Deque<Letter>> lettersByKey = new HashMap<>();
+  private final List<Letter> lettersWithoutKey = new ArrayList<>();
+  private int letterCount;
   private long bytes;
 
   /** Adds a letter; returns whether it can be sent at once. */
   boolean add(Letter letter) {
-    letters++;
+    letterCount++;
     bytes += letter.delivery.body().length;
     String key = letter.delivery.key();
     if (key == null) {
-      unkeyed.add(letter);
+      lettersWithoutKey.add(letter);
       return true;
     }
-    Deque<Letter> line = keyed.computeIfAbsent(key, fresh -> new ArrayDeque<>());
+    Deque<Letter> line = lettersByKey.computeIfAbsent(key, fresh -> new ArrayDeque<>());
     line.add(letter);
     return line.size() == 1;
   }
 
   /** Removes a letter that was sent; returns the next one of its key, if any waits. */
-  Optional<Letter> done(Letter letter) {
-    letters--;
+  Optional<Letter> removeAndPeekNext(Letter letter) {
+    letterCount--;
     bytes -= letter.delivery.body().length;
     String key = letter.delivery.key();
     if (key == null) {
-      unkeyed.remove(letter);
+      lettersWithoutKey.remove(letter);
       return Optional.empty();
     }
-    Deque<Letter> line = keyed.getOrDefault(key, new ArrayDeque<>());
+    Deque<Letter> line = lettersByKey.getOrDefault(key, new ArrayDeque<>());
     line.remove(letter);
     if (line.isEmpty()) {
-      keyed.remove(key);
+      lettersByKey.remove(key);
     }
     return Optional.ofNullable(line.peek());
   }
 
   int size() {
-    return letters;
+    return letterCount;
   }
 
   long bytes() {
@@ -63,10 +63,10 @@ final class ReplayQueues {
 
   /** How many of the held letters have a send in flight. */
   int inFlight() {
-    return (int) all().stream().filter(letter -> letter.begun).count();
+    return (int) all().stream().filter(letter -> letter.sendInFlight).count();
   }
 
-  List<Letter> of(Collection<Integer> lanes) {
+  List<Letter> lettersOfLanes(Collection<Integer> lanes) {
     return all().stream().filter(letter -> lanes.contains(letter.delivery.lane())).toList();
   }
 
@@ -76,15 +76,15 @@ final class ReplayQueues {
   }
 
   /** The letters that wait for no other one. */
-  List<Letter> heads() {
-    List<Letter> heads = new ArrayList<>(unkeyed);
-    keyed.values().forEach(line -> heads.add(line.getFirst()));
+  List<Letter> firstLettersOfQueues() {
+    List<Letter> heads = new ArrayList<>(lettersWithoutKey);
+    lettersByKey.values().forEach(line -> heads.add(line.getFirst()));
     return heads;
   }
 
   List<Letter> all() {
-    List<Letter> all = new ArrayList<>(unkeyed);
-    keyed.values().forEach(all::addAll);
+    List<Letter> all = new ArrayList<>(lettersWithoutKey);
+    lettersByKey.values().forEach(all::addAll);
     return all;
   }
 }

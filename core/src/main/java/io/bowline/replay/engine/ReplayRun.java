@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 final class ReplayRun implements LaneListener {
   private static final Logger log = LoggerFactory.getLogger(ReplayRun.class);
 
-  private static final int WINDOW = LetterSender.WINDOW;
+  private static final int WINDOW_LETTERS = LetterSender.MAX_LETTERS_IN_FLIGHT;
   private static final long WINDOW_BYTES = 16L << 20;
   private static final long READ_AHEAD_BYTES = 32L << 20;
 
@@ -62,27 +62,27 @@ final class ReplayRun implements LaneListener {
   private final LetterSender sender;
   private final Machine machine;
   private final SteadyClock clock;
-  private final BlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
-  private final UnreadLetters unread;
-  private final ReplayQueues lines = new ReplayQueues();
+  private final BlockingQueue<Sent> sendResults = new LinkedBlockingQueue<>();
+  private final UnreadLetters unreadLetters;
+  private final ReplayQueues heldLetters = new ReplayQueues();
   private final ReplayTally tally;
-  private final Consumer<ReplayProgress> progress;
+  private final Consumer<ReplayProgress> progressListener;
   private final BrokerAdmin admin;
-  private final Start start;
+  private final Start startState;
   private final Countdown countdown;
   private final Rotation rotation = new Rotation();
-  private final int readAhead;
+  private final int readAheadLetters;
   private final Subscription subscription;
   private final GroupReader reader;
-  private boolean completing;
+  private boolean completingRotation;
   private boolean givenUp;
   private boolean interrupted;
   private boolean closing;
-  private int chosen;
-  private long writtenBack;
-  private long countedAt;
-  private @Nullable End end;
-  private @Nullable String trouble;
+  private int selectedCount;
+  private long writtenBackCount;
+  private long countedAtNanos;
+  private @Nullable End endReason;
+  private @Nullable String failureText;
 
   /** The result of a send: a receipt or a failure. */
   private record Sent(
@@ -91,10 +91,10 @@ final class ReplayRun implements LaneListener {
   /**
    * What was found out before the run.
    *
-   * @param lost whether the broker has removed letters. The run then stays for the quiet time, so
-   *     that its position passes the loss, which is not reported again
+   * @param brokerLostLetters whether the broker has removed letters. The run then stays for the
+   *     quiet time, so that its position passes the loss, which is not reported again
    */
-  record Start(int lanes, Countdown countdown, Marks marks, boolean lost) {}
+  record Start(int lanes, Countdown countdown, Marks marks, boolean brokerLostLetters) {}
 
   ReplayRun(
       Connected broker,
@@ -102,136 +102,145 @@ final class ReplayRun implements LaneListener {
       RunTime time,
       Selection selection,
       LetterSender sender,
-      Start start,
+      Start startState,
       ReplayTally tally,
-      Consumer<ReplayProgress> progress) {
+      Consumer<ReplayProgress> progressListener) {
     this.admin = broker.transport().admin();
     this.machine = broker.machine();
     this.clock = machine.clock();
     this.limits = limits;
     this.selection = selection;
     this.sender = sender;
-    this.start = start;
+    this.startState = startState;
     this.tally = tally;
-    this.progress = progress;
-    this.countdown = start.countdown;
-    this.unread = new UnreadLetters(selection);
-    this.readAhead = countdown.total() > limits.maxUnacknowledged() ? 0 : (int) countdown.total();
+    this.progressListener = progressListener;
+    this.countdown = startState.countdown;
+    this.unreadLetters = new UnreadLetters(selection);
+    this.readAheadLetters =
+        countdown.total() > limits.maxUnacknowledged() ? 0 : (int) countdown.total();
     // The copies that arrive at the end of a lane stay unsettled, and must leave room for others.
-    int unsettled = Math.max(readAhead, WINDOW * (1 + start.lanes));
+    int unsettled = Math.max(readAheadLetters, WINDOW_LETTERS * (1 + startState.lanes));
     this.subscription =
         broker
             .transport()
             .subscribe(
-                new SubscriptionSpec(selection.topic(), selection.reader(), unsettled), this);
+                new SubscriptionSpec(selection.topic(), selection.readingGroup(), unsettled), this);
     this.reader = new GroupReader(subscription, limits, time, countdown);
-    this.countedAt = clock.nanos();
+    this.countedAtNanos = clock.nanos();
   }
 
   Ending run(Duration timeout) {
     long deadline = clock.nanos() + SteadyClock.nanos(timeout);
     try {
       readAhead(deadline - SteadyClock.nanos(timeout) / 2);
-      while (end == null) {
-        turn();
-        end = end == null ? over(deadline) : end;
+      while (endReason == null) {
+        runIteration();
+        endReason = endReason == null ? findEndReason(deadline) : endReason;
       }
-      drain(deadline);
+      awaitPendingSends(deadline);
       completeRotation();
     } catch (RuntimeException broken) {
-      stop("the run broke: " + broken, broken);
+      stopWithFailure("the run broke: " + broken, broken);
       reportIncomplete();
     } finally {
       close();
     }
-    String doubt = end == End.DONE && !areAllAtOwnCopies() ? countdown.doubt() : null;
-    return new Ending(end == null ? End.TROUBLE : end, trouble, doubt, List.of());
+    String doubt =
+        endReason == End.DONE && !haveAllLanesReachedEnd() ? countdown.uncertainEndWarning() : null;
+    return new Ending(endReason == null ? End.TROUBLE : endReason, failureText, doubt, List.of());
   }
 
   /** Reads the whole backlog without acknowledging, if the broker allows it, and sorts it. */
   private void readAhead(long until) {
-    while (unread.size() < readAhead
-        && unread.bytes() < READ_AHEAD_BYTES
-        && !(unread.isEmpty() ? isQuiet() : reader.isSilentFor(READ_AHEAD_PAUSE))
+    while (unreadLetters.size() < readAheadLetters
+        && unreadLetters.bytes() < READ_AHEAD_BYTES
+        && !(unreadLetters.isEmpty() ? isQuiet() : reader.isSilentFor(READ_AHEAD_PAUSE))
         && mayWait(until)
-        && end == null) {
-      int before = unread.size();
-      poll(Math.min(WINDOW, readAhead - before), IDLE_WAIT);
-      if (unread.size() > before) {
-        reader.progressed();
+        && endReason == null) {
+      int before = unreadLetters.size();
+      pollIntoUnread(Math.min(WINDOW_LETTERS, readAheadLetters - before), IDLE_WAIT);
+      if (unreadLetters.size() > before) {
+        reader.recordProgress();
       }
     }
-    rotation.begin(unread.sort());
+    rotation.markLanesBegun(unreadLetters.sort());
   }
 
-  private void turn() {
-    settle(sent.poll());
-    if (room() == 0) {
-      settle(await(IDLE_WAIT));
+  private void runIteration() {
+    applySendResults(sendResults.poll());
+    if (roomInWindow() == 0) {
+      applySendResults(awaitSendResult(IDLE_WAIT));
     }
-    int wanted = unread.isEmpty() ? room() : 0;
-    poll(wanted, wanted == 0 ? Duration.ZERO : lines.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
+    int wanted = unreadLetters.isEmpty() ? roomInWindow() : 0;
+    pollIntoUnread(
+        wanted, wanted == 0 ? Duration.ZERO : heldLetters.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
     noteInterrupt();
-    while (!unread.isEmpty() && room() > 0 && (end == null || completing)) {
-      takeFirst();
+    while (!unreadLetters.isEmpty()
+        && roomInWindow() > 0
+        && (endReason == null || completingRotation)) {
+      processFirstUnread();
     }
-    progress.accept(new ReplayProgress(Step.CHANGING, countdown.passed(), countdown.total()));
+    progressListener.accept(
+        new ReplayProgress(Step.CHANGING, countdown.passedCount(), countdown.total()));
   }
 
-  private int room() {
-    return lines.bytes() < WINDOW_BYTES ? WINDOW - lines.size() : 0;
+  private int roomInWindow() {
+    return heldLetters.bytes() < WINDOW_BYTES ? WINDOW_LETTERS - heldLetters.size() : 0;
   }
 
-  private void poll(int most, Duration wait) {
-    reader.poll(most, wait).forEach(unread::add);
+  private void pollIntoUnread(int most, Duration wait) {
+    reader.poll(most, wait).forEach(unreadLetters::add);
   }
 
-  private @Nullable End over(long deadline) {
+  private @Nullable End findEndReason(long deadline) {
     if (clock.nanos() - deadline >= 0) {
       return End.TIMEOUT;
     }
-    if (lines.size() > 0 || !unread.isEmpty()) {
+    if (heldLetters.size() > 0 || !unreadLetters.isEmpty()) {
       return null;
     }
-    if (areAllAtOwnCopies() || (isCountedOut() && !start.lost && !rotation.awaitsOwnCopy(false))) {
+    if (haveAllLanesReachedEnd()
+        || (hasReadAllCounted()
+            && !startState.brokerLostLetters
+            && !rotation.awaitsOwnCopy(false))) {
       return End.DONE;
     }
     if (!isQuiet()) {
       return null;
     }
-    if (!countdown.isKnown() || isCountedOut() || isEmptyAtBroker()) {
+    if (!countdown.isKnown() || hasReadAllCounted() || isEmptyAtBroker()) {
       return End.DONE;
     }
     if (reader.isOverdue()) {
       String why = subscription.readFailure().orElse("another replay may hold them; try again");
-      stop(
+      stopWithFailure(
           "the broker has more dead letters than the %d that arrived: %s"
-              .formatted(countdown.passed(), why),
+              .formatted(countdown.passedCount(), why),
           null);
     }
-    return end;
+    return endReason;
   }
 
-  private boolean areAllAtOwnCopies() {
-    return rotation.lanesAtEnd() >= start.lanes;
+  private boolean haveAllLanesReachedEnd() {
+    return rotation.lanesAtEnd() >= startState.lanes;
   }
 
-  private boolean isCountedOut() {
-    return reader.isCountedOut(rotation::isAtEnd);
+  private boolean hasReadAllCounted() {
+    return reader.hasReadAllCounted(rotation::isAtEnd);
   }
 
   /** Counts again, since lanes may have been lost, or letters removed. */
   private boolean isEmptyAtBroker() {
-    if (clock.nanos() - countedAt < RECOUNT_PAUSE.toNanos()) {
+    if (clock.nanos() - countedAtNanos < RECOUNT_PAUSE.toNanos()) {
       return false;
     }
-    countedAt = clock.nanos();
+    countedAtNanos = clock.nanos();
     try {
-      Backlog left = admin.backlog(selection.topic(), selection.reader());
+      Backlog left = admin.backlog(selection.topic(), selection.readingGroup());
       return subscription.readFailure().isEmpty()
           && (left.lanes().isEmpty()
-              ? left.messages() <= writtenBack
-              : Countdown.of(left).isReached(rotation::isAtEnd));
+              ? left.messages() <= writtenBackCount
+              : Countdown.of(left).hasReachedZero(rotation::isAtEnd));
     } catch (TransportException uncounted) {
       log.debug("The dead letters of {} cannot be counted now", selection.topic(), uncounted);
       return false;
@@ -246,157 +255,162 @@ final class ReplayRun implements LaneListener {
     return rotation.awaitsOwnCopy(Capabilities.lanePausing(subscription).deliversAfterSettling());
   }
 
-  private void takeFirst() {
-    Unread first = unread.first();
+  private void processFirstUnread() {
+    Unread first = unreadLetters.first();
     int lane = first.delivery().lane();
     if (selection.isOfThisRun(first.received())) {
-      rotation.reachedEnd(lane);
+      rotation.markLaneAtEnd(lane);
     }
-    boolean needless = completing && !rotation.isBegun(lane) && subscription.holdsLanesAlone();
+    boolean needless =
+        completingRotation && !rotation.isBegun(lane) && subscription.holdsLanesAlone();
     if (rotation.isAtEnd(lane) || needless) {
-      unread.removeFirst(); // left as it is, for a later run
+      unreadLetters.removeFirst(); // left as it is, for a later run
       return;
     }
-    reader.progressed();
-    if (!start.marks.isLetter(first.received())) {
-      unread.removeFirst();
-      var unused = accept(first.delivery());
+    reader.recordProgress();
+    if (!startState.marks.isUnsettledLetter(first.received())) {
+      unreadLetters.removeFirst();
+      var unused = tryAcknowledge(first.delivery());
       return;
     }
     Fate fate;
     try {
-      fate = completing ? Fate.NOT_SELECTED : selection.fate(first.received());
+      fate = completingRotation ? Fate.NOT_SELECTED : selection.decideFate(first.received());
     } catch (RuntimeException ofUser) {
-      stop("the selection failed: " + ofUser, ofUser);
+      stopWithFailure("the selection failed: " + ofUser, ofUser);
       return;
     }
-    unread.removeFirst();
-    take(first, fate);
-    if (end == null && isLast(fate)) {
-      end = End.LIMIT;
+    unreadLetters.removeFirst();
+    processLetter(first, fate);
+    if (endReason == null && countAndCheckLimit(fate)) {
+      endReason = End.LIMIT;
     }
   }
 
-  private void take(Unread next, Fate fate) {
+  private void processLetter(Unread next, Fate fate) {
     Letter letter = new Letter(next.delivery(), next.received(), fate);
-    letter.kept = completing;
+    letter.keptForLaterRun = completingRotation;
     boolean discarded = fate == Fate.REPLAYED && selection.change().discards();
     if (discarded || sender.isSpareCopy(letter.received)) {
-      accepted(letter);
+      tallyAndAcknowledge(letter);
     } else {
       checkOrder(next);
-      if (lines.add(letter)) {
-        begin(letter);
+      if (heldLetters.add(letter)) {
+        startSend(letter);
       }
     }
   }
 
   private void checkOrder(Unread letter) {
-    if (unread.wasOvertaken(letter) && tally.outOfOrder()) {
+    if (unreadLetters.wasOvertaken(letter) && tally.countOutOfOrder()) {
       log.warn(
           "Dead letter {} of {} for {} in lane {} follows a newer one of its key: an earlier replay"
               + " wrote it back and did not complete, or ran while the key failed. Check the state"
               + " of that key. The report counts further such letters",
-          UserText.escaped(letter.received().id()),
+          UserText.escape(letter.received().id()),
           selection.topic(),
           selection.group(),
           letter.delivery().lane());
     }
   }
 
-  private boolean isLast(Fate fate) {
-    chosen += fate == Fate.REPLAYED ? 1 : 0;
-    return chosen >= limits.limit();
+  private boolean countAndCheckLimit(Fate fate) {
+    selectedCount += fate == Fate.REPLAYED ? 1 : 0;
+    return selectedCount >= limits.maxLetters();
   }
 
   /**
    * Sends the letter, unless the run is ending. If its lane was lost, the next letter of its key
    * follows instead.
    */
-  private void begin(Letter letter) {
-    if (letter.lost) {
-      tally.comesAgain();
-      next(letter);
+  private void startSend(Letter letter) {
+    if (letter.laneLost) {
+      tally.countUnacknowledged();
+      startNextOfKey(letter);
       return;
     }
     noteInterrupt();
-    if (completing ? givenUp : end == End.TIMEOUT || end == End.TROUBLE) {
+    if (completingRotation ? givenUp : endReason == End.TIMEOUT || endReason == End.TROUBLE) {
       return;
     }
     if (letter.goesToOrigin()) {
-      letter.fate = sender.admit(letter.received);
+      letter.fate = sender.admitForReplay(letter.received);
     }
-    letter.begun = true;
+    letter.sendInFlight = true;
     boolean toOrigin = letter.goesToOrigin();
     var unused =
-        (toOrigin ? sender.toOrigin(letter.received) : sender.toTheEnd(letter.received))
+        (toOrigin
+                ? sender.sendToOriginalTopic(letter.received)
+                : sender.sendBackToDeadLetters(letter.received))
             .whenComplete(
-                (receipt, failure) -> sent.add(new Sent(letter, toOrigin, receipt, failure)));
+                (receipt, failure) ->
+                    sendResults.add(new Sent(letter, toOrigin, receipt, failure)));
   }
 
-  private void settle(@Nullable Sent first) {
-    for (Sent next = first; next != null; next = sent.poll()) {
-      if (next.toOrigin && next.letter.kept) {
+  private void applySendResults(@Nullable Sent first) {
+    for (Sent next = first; next != null; next = sendResults.poll()) {
+      if (next.toOrigin && next.letter.keptForLaterRun) {
         continue; // too late: the letter is being written back
       }
-      next.letter.begun = false;
-      reader.progressed();
+      next.letter.sendInFlight = false;
+      reader.recordProgress();
       if (next.receipt == null) {
-        failed(next.letter, next.failure);
+        onSendFailed(next.letter, next.failure);
       } else {
-        confirmed(next.letter, next.receipt);
+        onSendConfirmed(next.letter, next.receipt);
       }
     }
   }
 
-  private void confirmed(Letter letter, Receipt receipt) {
-    writtenBack += letter.goesToOrigin() ? 0 : 1;
+  private void onSendConfirmed(Letter letter, Receipt receipt) {
+    writtenBackCount += letter.goesToOrigin() ? 0 : 1;
     if (!letter.goesToOrigin() && letter.delivery.key() != null) {
-      rotation.wroteBack(letter.delivery.lane(), receipt.lane());
+      rotation.onLetterWrittenBack(letter.delivery.lane(), receipt.lane());
     }
-    accepted(letter);
-    next(letter);
+    tallyAndAcknowledge(letter);
+    startNextOfKey(letter);
   }
 
-  private void accepted(Letter letter) {
-    if (!letter.kept) {
+  private void tallyAndAcknowledge(Letter letter) {
+    if (!letter.keptForLaterRun) {
       tally.add(letter.received, letter.fate);
     }
-    if (letter.lost || !accept(letter.delivery)) {
-      tally.comesAgain();
+    if (letter.laneLost || !tryAcknowledge(letter.delivery)) {
+      tally.countUnacknowledged();
     }
   }
 
-  private boolean accept(Delivery delivery) {
+  private boolean tryAcknowledge(Delivery delivery) {
     boolean accepted = subscription.accept(delivery);
     if (accepted) {
-      countdown.pass(delivery.lane());
+      countdown.countPassedRecord(delivery.lane());
     }
     return accepted;
   }
 
-  private void next(Letter letter) {
-    lines.done(letter).ifPresent(this::begin);
+  private void startNextOfKey(Letter letter) {
+    heldLetters.removeAndPeekNext(letter).ifPresent(this::startSend);
   }
 
   /**
    * A letter that its topic refuses permanently is sent back; after any other failure the run
    * stops.
    */
-  private void failed(Letter letter, @Nullable Throwable failure) {
+  private void onSendFailed(Letter letter, @Nullable Throwable failure) {
     if (!letter.goesToOrigin() || !sender.noteRefusal(letter.received, failure)) {
-      stop("message " + letter.received.id() + " was not confirmed: " + failure, failure);
-      givenUp |= completing;
+      stopWithFailure(
+          "message " + letter.received.id() + " was not confirmed: " + failure, failure);
+      givenUp |= completingRotation;
       return;
     }
     letter.fate = Fate.REFUSED;
-    begin(letter);
+    startSend(letter);
   }
 
-  private void stop(String why, @Nullable Throwable cause) {
-    if (end != End.TROUBLE) {
-      end = End.TROUBLE;
-      trouble = why;
+  private void stopWithFailure(String why, @Nullable Throwable cause) {
+    if (endReason != End.TROUBLE) {
+      endReason = End.TROUBLE;
+      failureText = why;
       log.warn(
           "The replay of {} for {} stops; the remaining dead letters stay",
           selection.topic(),
@@ -413,56 +427,59 @@ final class ReplayRun implements LaneListener {
     if (Thread.interrupted()) {
       givenUp |= interrupted;
       interrupted = true;
-      stop("the thread that replays was interrupted", null);
+      stopWithFailure("the thread that replays was interrupted", null);
     }
   }
 
   /** Waits for sends in flight and, after a limit was reached, for the letters before it. */
-  private void drain(long deadline) {
+  private void awaitPendingSends(long deadline) {
     long until = clock.nanos() + DRAIN_TIMEOUT.toNanos();
-    while (left() > 0 && mayWait(end == End.LIMIT ? Math.max(until, deadline) : until)) {
-      settle(await(BUSY_WAIT));
-      poll(0, Duration.ZERO);
+    while (pendingLetterCount() > 0
+        && mayWait(endReason == End.LIMIT ? Math.max(until, deadline) : until)) {
+      applySendResults(awaitSendResult(BUSY_WAIT));
+      pollIntoUnread(0, Duration.ZERO);
     }
   }
 
   /** Writes back the rest of each lane that was begun, however long that takes with progress. */
   private void completeRotation() {
-    if (end == End.DONE || rotation.incomplete(lines.lanes()).isEmpty()) {
+    if (endReason == End.DONE || rotation.incompleteLanes(heldLetters.lanes()).isEmpty()) {
       if (awaitsOwnCopy()) {
         reportIncomplete();
       }
       return;
     }
     log.info("The replay of {} writes back the rest, to keep the order of keys", selection.topic());
-    completing = true;
-    reader.progressed();
+    completingRotation = true;
+    reader.recordProgress();
     keepHeldLetters();
-    while (!givenUp && !isRotated() && !reader.isSilentFor(limits.arrivalTimeout())) {
-      turn();
+    while (!givenUp && !isRotationComplete() && !reader.isSilentFor(limits.arrivalTimeout())) {
+      runIteration();
     }
-    if (!isRotated() || awaitsOwnCopy()) {
+    if (!isRotationComplete() || awaitsOwnCopy()) {
       reportIncomplete();
     }
   }
 
   /** A send to the original topic may never end, so it is no longer waited for. */
   private void keepHeldLetters() {
-    rotation.begin(lines.lanes());
+    rotation.markLanesBegun(heldLetters.lanes());
     List<Letter> idle =
-        lines.heads().stream().filter(head -> !head.begun || head.goesToOrigin()).toList();
-    lines.all().forEach(letter -> letter.kept = letter.goesToOrigin());
-    idle.forEach(letter -> letter.begun = false);
-    idle.forEach(this::begin);
+        heldLetters.firstLettersOfQueues().stream()
+            .filter(head -> !head.sendInFlight || head.goesToOrigin())
+            .toList();
+    heldLetters.all().forEach(letter -> letter.keptForLaterRun = letter.goesToOrigin());
+    idle.forEach(letter -> letter.sendInFlight = false);
+    idle.forEach(this::startSend);
   }
 
-  private boolean isRotated() {
-    return lines.size() == 0
-        && (rotation.incomplete(Set.of()).isEmpty() || (unread.isEmpty() && isQuiet()));
+  private boolean isRotationComplete() {
+    return heldLetters.size() == 0
+        && (rotation.incompleteLanes(Set.of()).isEmpty() || (unreadLetters.isEmpty() && isQuiet()));
   }
 
   private void reportIncomplete() {
-    Set<Integer> incomplete = rotation.incomplete(lines.lanes());
+    Set<Integer> incomplete = rotation.incompleteLanes(heldLetters.lanes());
     if (incomplete.isEmpty()) {
       return;
     }
@@ -472,8 +489,8 @@ final class ReplayRun implements LaneListener {
                 + " counts the others as out of order")
             .formatted(incomplete);
     log.warn("The replay of {} for {} ended, but {}", selection.topic(), selection.group(), split);
-    trouble = trouble == null ? split : trouble + "; " + split;
-    end = End.TROUBLE;
+    failureText = failureText == null ? split : failureText + "; " + split;
+    endReason = End.TROUBLE;
   }
 
   private boolean mayWait(long until) {
@@ -481,16 +498,16 @@ final class ReplayRun implements LaneListener {
     return clock.nanos() - until < 0 && !givenUp;
   }
 
-  private int left() {
-    return end == End.LIMIT ? lines.size() : lines.inFlight();
+  private int pendingLetterCount() {
+    return endReason == End.LIMIT ? heldLetters.size() : heldLetters.inFlight();
   }
 
-  private @Nullable Sent await(Duration longest) {
+  private @Nullable Sent awaitSendResult(Duration longest) {
     try {
-      return machine.poll(sent, longest);
+      return machine.poll(sendResults, longest);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return sent.poll();
+      return sendResults.poll();
     }
   }
 
@@ -507,34 +524,34 @@ final class ReplayRun implements LaneListener {
 
   @Override
   public void assigned(Set<Integer> fresh) {
-    reader.progressed();
+    reader.recordProgress();
   }
 
   @Override
   public void revoking(Set<Integer> leaving) {
-    List<Letter> held = lines.of(leaving);
-    held.stream().filter(letter -> !letter.begun).forEach(letter -> letter.lost = true);
+    List<Letter> held = heldLetters.lettersOfLanes(leaving);
+    held.stream().filter(letter -> !letter.sendInFlight).forEach(letter -> letter.laneLost = true);
     long until = clock.nanos() + (closing ? 0 : DRAIN_TIMEOUT.toNanos());
-    while (held.stream().anyMatch(letter -> letter.begun) && mayWait(until)) {
-      settle(await(BUSY_WAIT));
+    while (held.stream().anyMatch(letter -> letter.sendInFlight) && mayWait(until)) {
+      applySendResults(awaitSendResult(BUSY_WAIT));
     }
-    drop(leaving);
+    dropLanes(leaving);
   }
 
   @Override
   public void lost(Set<Integer> gone) {
-    countdown.lost(gone);
-    drop(gone);
+    countdown.onLanesLost(gone);
+    dropLanes(gone);
   }
 
-  private void drop(Set<Integer> gone) {
-    lines.of(gone).forEach(letter -> letter.lost = true);
-    unread.drop(gone);
-    rotation.lost(gone);
+  private void dropLanes(Set<Integer> gone) {
+    heldLetters.lettersOfLanes(gone).forEach(letter -> letter.laneLost = true);
+    unreadLetters.dropLanes(gone);
+    rotation.onLanesLost(gone);
   }
 
   @Override
   public void missed(Loss loss) {
-    tally.missed(loss);
+    tally.recordLoss(loss);
   }
 }

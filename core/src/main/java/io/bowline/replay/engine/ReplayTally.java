@@ -29,22 +29,22 @@ final class ReplayTally {
   private static final int MAX_TOPICS = 20;
 
   private final Selection selection;
-  private final Consumer<Entry> results;
-  private final Map<Fate, Long> counts = new EnumMap<>(Fate.class);
+  private final Consumer<Entry> resultListener;
+  private final Map<Fate, Long> countsByFate = new EnumMap<>(Fate.class);
   private final List<Entry> entries = new ArrayList<>();
   private final List<Loss> losses = new ArrayList<>();
   private final Set<String> topics = new TreeSet<>();
-  private long comesAgain;
-  private long outOfOrder;
-  private @Nullable String refusal;
+  private long unacknowledgedCount;
+  private long outOfOrderCount;
+  private @Nullable String firstRefusal;
 
-  ReplayTally(Selection selection, Consumer<Entry> results) {
+  ReplayTally(Selection selection, Consumer<Entry> resultListener) {
     this.selection = selection;
-    this.results = results;
+    this.resultListener = resultListener;
   }
 
   void add(Received letter, Fate fate) {
-    counts.merge(fate, 1L, Long::sum);
+    countsByFate.merge(fate, 1L, Long::sum);
     if (fate == Fate.NOT_SELECTED || fate == Fate.OTHER_GROUP) {
       return;
     }
@@ -56,19 +56,19 @@ final class ReplayTally {
     if (entries.size() < ReplayReport.MAX_ENTRIES) {
       entries.add(entry);
     }
-    results.accept(entry);
+    resultListener.accept(entry);
   }
 
   /** Notes why a topic refused a letter, if it is the first such one. */
-  void refusedWith(@Nullable Throwable failure) {
-    if (refusal == null && failure != null) {
-      refusal = "Refused dead letters stay. The first refusal: " + failure.getMessage();
-      log.warn("Replay of {} for {}: {}", selection.topic(), selection.group(), refusal);
+  void recordRefusal(@Nullable Throwable failure) {
+    if (firstRefusal == null && failure != null) {
+      firstRefusal = "Refused dead letters stay. The first refusal: " + failure.getMessage();
+      log.warn("Replay of {} for {}: {}", selection.topic(), selection.group(), firstRefusal);
     }
   }
 
   long count(Fate fate) {
-    return counts.getOrDefault(fate, 0L);
+    return countsByFate.getOrDefault(fate, 0L);
   }
 
   /** The first topics to which letters were replayed. */
@@ -77,17 +77,17 @@ final class ReplayTally {
   }
 
   /** A letter was processed but not acknowledged. */
-  void comesAgain() {
-    comesAgain++;
+  void countUnacknowledged() {
+    unacknowledgedCount++;
   }
 
   /** A letter came after a newer one of its key; returns whether it is the first such letter. */
-  boolean outOfOrder() {
-    return ++outOfOrder == 1;
+  boolean countOutOfOrder() {
+    return ++outOfOrderCount == 1;
   }
 
   /** Notes and logs a loss, unless it is known, as after a lane was assigned again. */
-  void missed(Loss loss) {
+  void recordLoss(Loss loss) {
     boolean known =
         losses.stream()
             .anyMatch(
@@ -119,36 +119,38 @@ final class ReplayTally {
   /** Describes the counts, for the log of changes. */
   @Override
   public String toString() {
-    return selection.change().discards() ? count(Fate.REPLAYED) + " discarded" : counts.toString();
+    return selection.change().discards()
+        ? count(Fate.REPLAYED) + " discarded"
+        : countsByFate.toString();
   }
 
   DiscardReport discardReport(boolean dryRun, Ending ending, @Nullable String warning) {
-    ending.losses().forEach(this::missed);
+    ending.losses().forEach(this::recordLoss);
     return new DiscardReport(
         dryRun,
         count(Fate.REPLAYED),
         changedIds(),
-        comesAgain,
+        unacknowledgedCount,
         ending.isComplete(),
         ending.end(),
-        ending.troubleOrDoubt() == null ? warning : ending.troubleOrDoubt(),
+        ending.failureOrWarning() == null ? warning : ending.failureOrWarning(),
         losses);
   }
 
   ReplayReport replayReport(boolean dryRun, Ending ending, List<String> warnings) {
-    ending.losses().forEach(this::missed);
+    ending.losses().forEach(this::recordLoss);
     List<String> all = new ArrayList<>(warnings);
-    Optional.ofNullable(ending.doubt()).ifPresent(all::add);
-    Optional.ofNullable(refusal).ifPresent(all::add);
+    Optional.ofNullable(ending.uncertainEndWarning()).ifPresent(all::add);
+    Optional.ofNullable(firstRefusal).ifPresent(all::add);
     return new ReplayReport(
         dryRun,
-        counts,
+        countsByFate,
         entries,
-        comesAgain,
+        unacknowledgedCount,
         ending.end(),
-        ending.trouble(),
+        ending.failureText(),
         losses,
-        outOfOrder,
+        outOfOrderCount,
         ending.isComplete(),
         all);
   }

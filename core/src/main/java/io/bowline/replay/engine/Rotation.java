@@ -11,52 +11,52 @@ import java.util.TreeSet;
  * of its key, until the rest of its lane has followed it. Pure; confined to the replaying thread.
  */
 final class Rotation {
-  private final Set<Integer> begun = new HashSet<>();
-  private final Set<Integer> withOwnCopy = new HashSet<>();
-  private final Set<Integer> atEnd = new HashSet<>();
+  private final Set<Integer> begunLanes = new HashSet<>();
+  private final Set<Integer> lanesWithOwnCopy = new HashSet<>();
+  private final Set<Integer> finishedLanes = new HashSet<>();
 
   /** These lanes must be processed to their ends. */
-  void begin(Collection<Integer> lanes) {
-    begun.addAll(lanes);
+  void markLanesBegun(Collection<Integer> lanes) {
+    begunLanes.addAll(lanes);
   }
 
   /** A letter with a key was written back, into another lane if the lanes have changed. */
-  void wroteBack(int from, int to) {
-    begun.add(from);
+  void onLetterWrittenBack(int from, int to) {
+    begunLanes.add(from);
     if (from == to) {
-      withOwnCopy.add(from);
+      lanesWithOwnCopy.add(from);
     }
   }
 
   /** A letter of this run arrived, so all that existed when it began were read. */
-  void reachedEnd(int lane) {
-    atEnd.add(lane);
+  void markLaneAtEnd(int lane) {
+    finishedLanes.add(lane);
   }
 
   /** The broker delivers these lanes again from their first unacknowledged letters. */
-  void lost(Set<Integer> lanes) {
-    atEnd.removeAll(lanes);
+  void onLanesLost(Set<Integer> lanes) {
+    finishedLanes.removeAll(lanes);
   }
 
   boolean isBegun(int lane) {
-    return begun.contains(lane);
+    return begunLanes.contains(lane);
   }
 
   boolean isAtEnd(int lane) {
-    return atEnd.contains(lane);
+    return finishedLanes.contains(lane);
   }
 
   int lanesAtEnd() {
-    return atEnd.size();
+    return finishedLanes.size();
   }
 
   /**
    * The lanes that are begun and have not reached their end, or of which the run still holds
    * letters.
    */
-  Set<Integer> incomplete(Set<Integer> held) {
-    Set<Integer> lanes = new TreeSet<>(begun);
-    lanes.removeIf(lane -> atEnd.contains(lane) && !held.contains(lane));
+  Set<Integer> incompleteLanes(Set<Integer> held) {
+    Set<Integer> lanes = new TreeSet<>(begunLanes);
+    lanes.removeIf(lane -> finishedLanes.contains(lane) && !held.contains(lane));
     return lanes;
   }
 
@@ -66,6 +66,7 @@ final class Rotation {
    * @param sharedQueues whether the copy that ended one lane may hold back those of others
    */
   boolean awaitsOwnCopy(boolean sharedQueues) {
-    return !atEnd.containsAll(withOwnCopy) && (!sharedQueues || atEnd.isEmpty());
+    return !finishedLanes.containsAll(lanesWithOwnCopy)
+        && (!sharedQueues || finishedLanes.isEmpty());
   }
 }

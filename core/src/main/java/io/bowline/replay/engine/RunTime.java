@@ -18,32 +18,32 @@ final class RunTime {
 
   private final Machine machine;
   private final SteadyClock clock;
-  private long deadline;
+  private long deadlineNanos;
 
   RunTime(Machine machine, Duration timeout) {
     this.machine = machine;
     this.clock = machine.clock();
-    this.deadline = clock.nanos() + SteadyClock.nanos(timeout);
+    this.deadlineNanos = clock.nanos() + SteadyClock.nanos(timeout);
   }
 
-  long now() {
+  long nowNanos() {
     return clock.nanos();
   }
 
-  Duration left() {
-    return Duration.ofNanos(Math.max(0, deadline - now()));
+  Duration remainingTime() {
+    return Duration.ofNanos(Math.max(0, deadlineNanos - nowNanos()));
   }
 
   boolean isOver() {
-    return now() - deadline >= 0;
+    return nowNanos() - deadlineNanos >= 0;
   }
 
   boolean hasPassed(long since, Duration span) {
-    return now() - since >= SteadyClock.nanos(span);
+    return nowNanos() - since >= SteadyClock.nanos(span);
   }
 
   /** Waits a moment before a question is repeated; false if the thread is interrupted. */
-  boolean pause() {
+  boolean pauseBeforeRetry() {
     try {
       Threads.pause(machine, IDLE_WAIT);
       return true;
@@ -54,16 +54,17 @@ final class RunTime {
   }
 
   /** Waits for a send until shortly after the end, which an interrupt brings forward to now. */
-  void await(CompletableFuture<?> send) throws ExecutionException, TimeoutException {
+  void awaitSend(CompletableFuture<?> send) throws ExecutionException, TimeoutException {
     boolean interrupted = false;
     try {
       while (true) {
         try {
-          var unused = machine.get(send, Duration.ofNanos(deadline - now()).plus(DRAIN_TIMEOUT));
+          var unused =
+              machine.get(send, Duration.ofNanos(deadlineNanos - nowNanos()).plus(DRAIN_TIMEOUT));
           return;
         } catch (InterruptedException e) {
           interrupted = true;
-          deadline = isOver() ? deadline : now();
+          deadlineNanos = isOver() ? deadlineNanos : nowNanos();
         }
       }
     } finally {

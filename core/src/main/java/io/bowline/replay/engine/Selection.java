@@ -17,26 +17,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides about a dead letter, and creates the message to send for it. Pure.
  *
- * @param run the id of this run, which all its messages contain
+ * @param runId the id of this run, which all its messages contain
  * @param topic the topic of the dead letters
  * @param group the group whose dead letters are replayed
- * @param selected the selected dead letters
+ * @param criteria the selected dead letters
  * @param maxReplays how often one may be replayed in total
  * @param change what happens to them
  */
 public record Selection(
-    String run, String topic, String group, Criteria selected, int maxReplays, Change change) {
+    String runId, String topic, String group, Criteria criteria, int maxReplays, Change change) {
 
   /**
    * What happens to the selected letters.
    *
    * @param discards whether they are removed instead of replayed
-   * @param body replaces their own, unless it is null
+   * @param correctedBody replaces their own, unless it is null
    */
-  public record Change(boolean discards, boolean onlyToGroup, byte @Nullable [] body) {}
+  public record Change(boolean discards, boolean onlyToGroup, byte @Nullable [] correctedBody) {}
 
   /** The group that reads the letters. */
-  String reader() {
+  String readingGroup() {
     return TopicSpec.replayGroup(group);
   }
 
@@ -45,14 +45,14 @@ public record Selection(
    * all dead letters that existed when the run began are before it in its lane.
    */
   boolean isOfThisRun(Received letter) {
-    return run.equals(letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
+    return runId.equals(letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
   /** The earlier run of this group that wrote the letter back; empty if a consumer wrote it. */
   Optional<String> writtenBackBy(Received letter) {
     return letter
         .stamp()
-        .filter(stamp -> stamp.source().equals(reader()))
+        .filter(stamp -> stamp.source().equals(readingGroup()))
         .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
@@ -65,35 +65,36 @@ public record Selection(
   }
 
   /** The decision for a letter that this run did not send. */
-  Fate fate(Received letter) {
+  Fate decideFate(Received letter) {
     Map<String, String> headers = letter.headers();
     if (isOfOtherGroup(letter)) {
       return Fate.OTHER_GROUP;
     }
     if (change.discards) {
-      return selected.test(letter) ? Fate.REPLAYED : Fate.NOT_SELECTED;
+      return criteria.test(letter) ? Fate.REPLAYED : Fate.NOT_SELECTED;
     }
     String origin = headers.get(DeadLetterHeaders.TOPIC);
     if (origin == null || origin.isBlank() || origin.equals(topic)) {
       return Fate.NO_ORIGIN;
     }
-    if (!selected.test(letter)) {
+    if (!criteria.test(letter)) {
       return Fate.NOT_SELECTED;
     }
     if (change.onlyToGroup && !headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1")) {
       return Fate.NO_ORIGIN; // the group may not read that topic, and all others would skip it
     }
-    return LetterFacts.replays(letter) < maxReplays ? Fate.REPLAYED : Fate.REPLAYED_TOO_OFTEN;
+    return LetterFacts.replayCount(letter) < maxReplays ? Fate.REPLAYED : Fate.REPLAYED_TOO_OFTEN;
   }
 
   /** The message for its original topic, without the headers of the dead letter. */
-  Message toOrigin(Received letter) {
+  Message copyForOriginalTopic(Received letter) {
     String origin = letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, topic);
     Message message =
-        changed(Message.copyOf(letter, origin))
+        applyChange(Message.copyOf(letter, origin))
             .withoutHeaders(name -> name.startsWith(DeadLetterHeaders.PREFIX))
-            .header(DeadLetterHeaders.REPLAYS, Integer.toString(LetterFacts.replays(letter) + 1))
-            .header(DeadLetterHeaders.REPLAY_RUN, run);
+            .header(
+                DeadLetterHeaders.REPLAYS, Integer.toString(LetterFacts.replayCount(letter) + 1))
+            .header(DeadLetterHeaders.REPLAY_RUN, runId);
     Optional<String> first =
         letter.headers().containsKey(DeadLetterHeaders.REPLAYED_STAMP)
             ? Optional.empty()
@@ -103,17 +104,17 @@ public record Selection(
         .orElse(message);
   }
 
-  private Message changed(Message copy) {
-    Message corrected = change.body == null ? copy : copy.body(change.body);
+  private Message applyChange(Message copy) {
+    Message corrected = change.correctedBody == null ? copy : copy.body(change.correctedBody);
     return change.onlyToGroup ? forGroup(corrected) : corrected;
   }
 
   Message forGroup(Message replayed) {
-    return replayed.header(DeadLetterHeaders.REPLAY_FOR, group + " " + run);
+    return replayed.header(DeadLetterHeaders.REPLAY_FOR, group + " " + runId);
   }
 
   Message forOtherGroups(Message replayed) {
-    return replayed.header(DeadLetterHeaders.REPLAY_NOT_FOR, group + " " + run);
+    return replayed.header(DeadLetterHeaders.REPLAY_NOT_FOR, group + " " + runId);
   }
 
   /** Describes the run and its selection, for the log of changes. */
@@ -122,19 +123,19 @@ public record Selection(
     return "%s %s of %s for %s (%s)%s%s"
         .formatted(
             change.discards ? "discard" : "replay",
-            run,
+            runId,
             topic,
             group,
-            selected,
+            criteria,
             change.onlyToGroup ? " to that group only" : "",
-            change.body == null
+            change.correctedBody == null
                 ? ""
-                : " with a corrected body of " + change.body.length + " bytes");
+                : " with a corrected body of " + change.correctedBody.length + " bytes");
   }
 
   /** The dead letter for the end of the dead-letter topic. */
-  Message toTheEnd(Received letter) {
-    return Message.copyOf(letter, topic).header(DeadLetterHeaders.REPLAY_RUN, run);
+  Message copyForWriteBack(Received letter) {
+    return Message.copyOf(letter, topic).header(DeadLetterHeaders.REPLAY_RUN, runId);
   }
 
   private static Optional<String> stampOfOriginal(Received letter) {

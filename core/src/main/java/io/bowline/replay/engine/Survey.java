@@ -11,39 +11,39 @@ final class Survey {
   /**
    * Up to this many letters that stay are written back, which leaves a true backlog and no marks.
    */
-  static final int FEW = 1_000;
+  static final int ALWAYS_WRITE_BACK_UP_TO = 1_000;
 
   private final Selection selection;
   private final Marks marks;
-  private final UnreadLetters order;
-  private final Map<Integer, Long> records = new HashMap<>();
-  private long matching;
-  private long others;
+  private final UnreadLetters orderCheck;
+  private final Map<Integer, Long> recordCountByLane = new HashMap<>();
+  private long matchingCount;
+  private long nonMatchingCount;
   private boolean outOfOrder;
 
   Survey(Selection selection, Marks marks) {
     this.selection = selection;
     this.marks = marks;
-    this.order = new UnreadLetters(selection);
+    this.orderCheck = new UnreadLetters(selection);
   }
 
   void add(Delivery delivery, Received record) {
-    records.merge(delivery.lane(), 1L, Long::sum);
-    marks.note(delivery);
-    if (!marks.isLetter(record) || selection.isOfOtherGroup(record)) {
+    recordCountByLane.merge(delivery.lane(), 1L, Long::sum);
+    marks.noteIfMark(delivery);
+    if (!marks.isUnsettledLetter(record) || selection.isOfOtherGroup(record)) {
       return;
     }
-    if (!selection.selected().mayMatch(record)) {
-      others++;
-    } else if (++matching <= Marks.MAX_WRITTEN) {
-      order.add(delivery);
-      outOfOrder |= order.wasOvertaken(order.first());
-      order.removeFirst();
+    if (!selection.criteria().mayMatch(record)) {
+      nonMatchingCount++;
+    } else if (++matchingCount <= Marks.MAX_WRITTEN_MARKS) {
+      orderCheck.add(delivery);
+      outOfOrder |= orderCheck.wasOvertaken(orderCheck.first());
+      orderCheck.removeFirst();
     }
   }
 
   Countdown countdown() {
-    return Countdown.of(records);
+    return Countdown.of(recordCountByLane);
   }
 
   /**
@@ -51,16 +51,16 @@ final class Survey {
    * are left to the run that sorts them. A mark follows its letter, so settled ones were counted.
    */
   boolean favoursMarks() {
-    long staying = others - marks.size();
-    if (matching == 0) {
+    long staying = nonMatchingCount - marks.size();
+    if (matchingCount == 0) {
       return staying > 0;
     }
-    return staying > Math.max(FEW, matching)
-        && marks.size() + matching <= Marks.MAX_WRITTEN
+    return staying > Math.max(ALWAYS_WRITE_BACK_UP_TO, matchingCount)
+        && marks.size() + matchingCount <= Marks.MAX_WRITTEN_MARKS
         && !outOfOrder;
   }
 
   boolean isEmpty() {
-    return records.isEmpty();
+    return recordCountByLane.isEmpty();
   }
 }

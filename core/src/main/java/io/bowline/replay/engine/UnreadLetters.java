@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnreadLetters {
   /** The most keys whose order is checked, and the most earlier runs that are distinguished. */
-  static final int MOST_REMEMBERED = 100_000;
+  static final int MAX_REMEMBERED = 100_000;
 
   /**
    * A polled letter.
@@ -35,11 +35,11 @@ final class UnreadLetters {
    * @param rank higher for older letters; 0 if it was never written back
    */
   record Unread(Delivery delivery, Received received, int rank) {
-    private InLane key() {
+    private InLane keyInLane() {
       return new InLane(delivery.lane(), delivery.key());
     }
 
-    private long bytes() {
+    private long sizeBytes() {
       long headers =
           delivery.headers().entrySet().stream()
               .mapToLong(header -> header.getKey().length() + (long) header.getValue().length())
@@ -66,16 +66,16 @@ final class UnreadLetters {
     int rank =
         selection
             .writtenBackBy(received)
-            .map(run -> rank(new InLane(delivery.lane(), run)))
+            .map(run -> rankOfRun(new InLane(delivery.lane(), run)))
             .orElse(0);
     Unread letter = new Unread(delivery, received, rank);
     letters.add(letter);
-    bytes += letter.bytes();
+    bytes += letter.sizeBytes();
   }
 
   /** Runs appear in a lane in the order in which they ran. */
-  private int rank(InLane run) {
-    if (ranksOfRuns.size() < MOST_REMEMBERED) {
+  private int rankOfRun(InLane run) {
+    if (ranksOfRuns.size() < MAX_REMEMBERED) {
       ranksOfRuns.putIfAbsent(run, ranksOfRuns.size() + 1);
     }
     return ranksOfRuns.getOrDefault(run, 0);
@@ -87,11 +87,12 @@ final class UnreadLetters {
     Map<InLane, Queue<Unread>> ofKeys = new HashMap<>();
     polled.stream()
         .sorted(Comparator.comparingInt(Unread::rank).reversed())
-        .forEach(one -> ofKeys.computeIfAbsent(one.key(), key -> new ArrayDeque<>()).add(one));
+        .forEach(
+            one -> ofKeys.computeIfAbsent(one.keyInLane(), key -> new ArrayDeque<>()).add(one));
     Set<Integer> moved = new HashSet<>();
     letters.clear();
     for (Unread place : polled) {
-      Queue<Unread> ofKey = ofKeys.get(place.key());
+      Queue<Unread> ofKey = ofKeys.get(place.keyInLane());
       Unread letter = ofKey == null || place.delivery.key() == null ? place : ofKey.remove();
       letters.add(letter);
       if (letter.rank != place.rank) {
@@ -107,7 +108,7 @@ final class UnreadLetters {
   }
 
   void removeFirst() {
-    bytes -= letters.removeFirst().bytes();
+    bytes -= letters.removeFirst().sizeBytes();
   }
 
   /** Notes that it is this letter's turn; returns whether a newer one of its key came before. */
@@ -115,18 +116,18 @@ final class UnreadLetters {
     if (letter.delivery.key() == null) {
       return false;
     }
-    int lowest = lowestRanksOfKeys.merge(letter.key(), letter.rank, Math::min);
-    if (lowestRanksOfKeys.size() > MOST_REMEMBERED) {
+    int lowest = lowestRanksOfKeys.merge(letter.keyInLane(), letter.rank, Math::min);
+    if (lowestRanksOfKeys.size() > MAX_REMEMBERED) {
       lowestRanksOfKeys.remove(lowestRanksOfKeys.keySet().iterator().next());
     }
     return lowest < letter.rank;
   }
 
   /** Forgets lanes, whose letters the broker delivers again. */
-  void drop(Set<Integer> lanes) {
+  void dropLanes(Set<Integer> lanes) {
     letters.removeIf(letter -> lanes.contains(letter.delivery.lane()));
     lowestRanksOfKeys.keySet().removeIf(key -> lanes.contains(key.lane));
-    bytes = letters.stream().mapToLong(Unread::bytes).sum();
+    bytes = letters.stream().mapToLong(Unread::sizeBytes).sum();
   }
 
   boolean isEmpty() {

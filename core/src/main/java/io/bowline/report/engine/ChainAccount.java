@@ -34,28 +34,28 @@ public record ChainAccount(
       NumberSet none = new NumberSet();
       return new ChainAccount(none, none, none, none, none, sent, 0, List.of());
     }
-    NumberSet unverified = sent.and(NumberSet.between(1, state.extent().base() - 1));
+    NumberSet unverified = sent.intersect(NumberSet.between(1, state.extent().base() - 1));
     NumberSet asked = sent.without(unverified);
-    NumberSet voided = asked.and(NumberSet.of(state.explained()));
+    NumberSet voided = asked.intersect(NumberSet.of(state.explained()));
     List<Range> absent = new ArrayList<>();
     List<Range> reported = new ArrayList<>();
     List<KeyNumbers> keys = new ArrayList<>();
     for (Absent range : state.missing()) {
       Range numbers = new Range(range.from(), range.to());
       absent.add(numbers);
-      if (range.told() && asked.and(NumberSet.of(List.of(numbers))).cardinality() > 0) {
+      if (range.told() && asked.intersect(NumberSet.of(List.of(numbers))).cardinality() > 0) {
         reported.add(numbers);
         keys.addAll(range.keys());
       }
     }
-    NumberSet missing = asked.and(NumberSet.of(reported));
+    NumberSet missing = asked.intersect(NumberSet.of(reported));
     NumberSet completed =
         asked
-            .and(completed(state))
+            .intersect(completedNumbers(state))
             .without(voided)
             .without(NumberSet.of(absent))
             .without(NumberSet.of(state.holes()));
-    NumberSet setAside = completed.and(NumberSet.of(state.counts().setAside()));
+    NumberSet setAside = completed.intersect(NumberSet.of(state.counts().setAside()));
     return new ChainAccount(
         unverified,
         voided,
@@ -71,7 +71,7 @@ public record ChainAccount(
    * The numbers up to the watermark, and those above it whose bit is set in the window. The caller
    * removes the voided and missing ones.
    */
-  private static NumberSet completed(ChainState state) {
+  private static NumberSet completedNumbers(ChainState state) {
     long watermark = state.extent().watermark();
     List<Range> ranges = new ArrayList<>(NumberSet.between(1, watermark).ranges());
     for (int i = 0; i < state.window().size() * Long.SIZE; i++) {

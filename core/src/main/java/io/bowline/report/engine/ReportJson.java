@@ -18,22 +18,22 @@ public final class ReportJson {
 
   public static String of(GapReport report) {
     Scope scope = report.scope();
-    return json(
+    return fillTemplate(
         "{'topic':%s,'group':%s,'from':'%s','to':'%s','sources':%s,'unchecked':%s}",
-        text(scope.topic()),
-        text(scope.group()),
+        quoteString(scope.topic()),
+        quoteString(scope.group()),
         scope.from(),
         scope.to(),
-        list(report.sources(), ReportJson::source),
-        list(ReportText.unchecked(report), ReportJson::text));
+        formatArray(report.sources(), ReportJson::formatSource),
+        formatArray(ReportText.describeUnchecked(report), ReportJson::quoteString));
   }
 
-  private static String source(SourceReport source) {
+  private static String formatSource(SourceReport source) {
     Counts counts = source.counts();
-    return json(
+    return fillTemplate(
         "{'source':%s,'sent':%d,'completed':%d,'deadLettered':%d,'duplicates':%d,'open':%d,"
             + "'unverified':%d,'missing':%d,'named':%s}",
-        text(source.source()),
+        quoteString(source.source()),
         source.sent(),
         counts.completed(),
         counts.deadLettered(),
@@ -41,32 +41,33 @@ public final class ReportJson {
         counts.open(),
         counts.unverified(),
         counts.missing(),
-        list(source.missing(), ReportJson::missing));
+        formatArray(source.missing(), ReportJson::formatMissing));
   }
 
-  private static String missing(Missing missing) {
-    return json(
+  private static String formatMissing(Missing missing) {
+    return fillTemplate(
         "{'epoch':'%x','lane':%d,'numbers':%s,'keys':%s}",
         missing.epoch(),
         missing.lane(),
-        list(missing.numbers(), range -> json("[%d,%d]", range.from(), range.to())),
-        list(missing.keys(), ReportJson::key));
+        formatArray(missing.numbers(), range -> fillTemplate("[%d,%d]", range.from(), range.to())),
+        formatArray(missing.keys(), ReportJson::formatKey));
   }
 
-  private static String key(KeyNumbers key) {
-    return json("{'key':%s,'from':%d,'to':%d}", text(key.key()), key.from(), key.to());
+  private static String formatKey(KeyNumbers key) {
+    return fillTemplate(
+        "{'key':%s,'from':%d,'to':%d}", quoteString(key.key()), key.from(), key.to());
   }
 
   /** Fills a template whose single quotes stand for double ones. */
-  private static String json(String template, Object... values) {
+  private static String fillTemplate(String template, Object... values) {
     return String.format(Locale.ROOT, template.replace('\'', '"'), values);
   }
 
-  private static <T> String list(List<T> items, Function<T, String> json) {
+  private static <T> String formatArray(List<T> items, Function<T, String> json) {
     return items.stream().map(json).collect(Collectors.joining(",", "[", "]"));
   }
 
-  private static String text(String any) {
+  private static String quoteString(String any) {
     StringBuilder text = new StringBuilder("\"");
     for (int i = 0; i < any.length(); i++) {
       char c = any.charAt(i);

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 
 /** A report as a table for people. Pure. */
 public final class ReportText {
-  private static final List<String> HEAD =
+  private static final List<String> HEADER_ROW =
       List.of(
           "source",
           "topic",
@@ -28,14 +28,14 @@ public final class ReportText {
           "missing");
 
   /** The first two columns are names, the others numbers. */
-  private static final int NAMES = 2;
+  private static final int NAME_COLUMNS = 2;
 
   private ReportText() {}
 
   public static String of(GapReport report) {
     List<List<String>> table = new ArrayList<>();
-    table.add(HEAD);
-    report.sources().forEach(source -> table.add(row(source, report.scope().topic())));
+    table.add(HEADER_ROW);
+    report.sources().forEach(source -> table.add(toTableRow(source, report.scope().topic())));
     StringBuilder text =
         new StringBuilder("Group ")
             .append(report.scope().group())
@@ -44,16 +44,19 @@ public final class ReportText {
             .append(" to ")
             .append(report.scope().to())
             .append('\n');
-    table.forEach(row -> text.append(line(row, table)).append('\n'));
+    table.forEach(row -> text.append(formatRow(row, table)).append('\n'));
     for (SourceReport source : report.sources()) {
-      source.missing().forEach(missing -> text.append(named(source, missing)).append('\n'));
+      source
+          .missing()
+          .forEach(missing -> text.append(describeMissing(source, missing)).append('\n'));
     }
-    unchecked(report).forEach(line -> text.append("not checked: ").append(line).append('\n'));
+    describeUnchecked(report)
+        .forEach(line -> text.append("not checked: ").append(line).append('\n'));
     return text.toString();
   }
 
   /** What the report cannot account for, each with its reason. */
-  public static List<String> unchecked(GapReport report) {
+  public static List<String> describeUnchecked(GapReport report) {
     if (report.sources().stream().allMatch(source -> source.sent() == 0)) {
       return List.of(
           "all messages, since the sent log has none of this topic and time. If some were sent,"
@@ -74,7 +77,7 @@ public final class ReportText {
     return lines;
   }
 
-  private static List<String> row(SourceReport source, String topic) {
+  private static List<String> toTableRow(SourceReport source, String topic) {
     Counts counts = source.counts();
     List<String> row = new ArrayList<>(List.of(source.source(), topic));
     for (long number :
@@ -92,18 +95,18 @@ public final class ReportText {
     return row;
   }
 
-  private static String line(List<String> row, List<List<String>> table) {
+  private static String formatRow(List<String> row, List<List<String>> table) {
     StringBuilder line = new StringBuilder();
     for (int column = 0; column < row.size(); column++) {
       int at = column;
       int width = table.stream().mapToInt(any -> any.get(at).length()).max().orElse(1);
-      String form = (column < NAMES ? "%-" : "%") + width + "s";
+      String form = (column < NAME_COLUMNS ? "%-" : "%") + width + "s";
       line.append(column == 0 ? "" : "  ").append(String.format(Locale.ROOT, form, row.get(at)));
     }
     return line.toString();
   }
 
-  private static String named(SourceReport source, Missing missing) {
+  private static String describeMissing(SourceReport source, Missing missing) {
     if (source.sent() == 0) {
       long messages = missing.numbers().stream().mapToLong(Range::to).sum();
       return "lost by %s in lane %d: %s messages"
@@ -121,11 +124,11 @@ public final class ReportText {
         + " lane "
         + missing.lane()
         + ": "
-        + missing.numbers().stream().map(ReportText::range).collect(Collectors.joining(", "))
+        + missing.numbers().stream().map(ReportText::formatRange).collect(Collectors.joining(", "))
         + (keys.isEmpty() ? "" : " (keys " + keys + ")");
   }
 
-  private static String range(Range range) {
+  private static String formatRange(Range range) {
     return range.from() == range.to()
         ? Long.toString(range.from())
         : range.from() + ".." + range.to();

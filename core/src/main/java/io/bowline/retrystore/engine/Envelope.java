@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 public final class Envelope {
   private static final int VERSION = 1;
 
-  private static final int ABSENT = 0;
-  private static final int TEXT = 1;
-  private static final int BYTES = 2;
-  private static final int OF_CLIENT = 3;
+  private static final int KIND_ABSENT = 0;
+  private static final int KIND_TEXT = 1;
+  private static final int KIND_BYTES = 2;
+  private static final int KIND_CLIENT_VALUE = 3;
 
   private Envelope() {}
 
@@ -40,23 +40,23 @@ public final class Envelope {
   public static byte[] of(Delivery delivery, Function<Object, byte[]> ofClient) {
     Writer out = new Writer(ofClient);
     out.write(VERSION);
-    out.value(delivery.topic());
-    out.number(delivery.lane());
-    out.value(delivery.position());
-    out.value(delivery.nativeId());
+    out.writeValue(delivery.topic());
+    out.writeInt(delivery.lane());
+    out.writeValue(delivery.position());
+    out.writeValue(delivery.nativeId());
     OptionalLong logged = delivery.logTimestamp();
-    out.value(logged.isEmpty() ? null : Long.toString(logged.getAsLong()));
-    out.value(delivery.key());
-    out.texts(delivery.headers());
+    out.writeValue(logged.isEmpty() ? null : Long.toString(logged.getAsLong()));
+    out.writeValue(delivery.key());
+    out.writeTextMap(delivery.headers());
     RawMessage raw = delivery.raw();
-    out.value(raw.key().orElse(null));
-    out.number(raw.headers().size());
+    out.writeValue(raw.key().orElse(null));
+    out.writeInt(raw.headers().size());
     for (RawMessage.Header header : raw.headers()) {
-      out.value(header.name());
-      out.value(header.value().orElse(null));
+      out.writeValue(header.name());
+      out.writeValue(header.value().orElse(null));
     }
     out.write(raw.hasBody() ? 1 : 0);
-    out.texts(raw.properties());
+    out.writeTextMap(raw.properties());
     return out.toByteArray();
   }
 
@@ -76,16 +76,16 @@ public final class Envelope {
                 .formatted(version, VERSION));
       }
       return new Restored(
-          in.text(),
+          in.readText(),
           in.bytes.getInt(),
-          in.text(),
-          in.text(),
-          in.value() instanceof String at
+          in.readText(),
+          in.readText(),
+          in.readValue() instanceof String at
               ? OptionalLong.of(Long.parseLong(at))
               : OptionalLong.empty(),
-          (String) in.value(),
-          in.texts(),
-          in.raw(),
+          (String) in.readValue(),
+          in.readTextMap(),
+          in.readRawMessage(),
           body);
     } catch (BufferUnderflowException | ClassCastException garbled) {
       throw new IllegalArgumentException("The envelope of a stored message is damaged", garbled);
@@ -117,50 +117,50 @@ public final class Envelope {
   }
 
   private static final class Writer extends ByteArrayOutputStream {
-    private final Function<Object, byte[]> ofClient;
+    private final Function<Object, byte[]> clientValueEncoder;
 
-    Writer(Function<Object, byte[]> ofClient) {
+    Writer(Function<Object, byte[]> clientValueEncoder) {
       super(512);
-      this.ofClient = ofClient;
+      this.clientValueEncoder = clientValueEncoder;
     }
 
-    void number(int number) {
+    void writeInt(int number) {
       writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt(number).array());
     }
 
-    void value(@Nullable Object value) {
+    void writeValue(@Nullable Object value) {
       if (value == null) {
-        write(ABSENT);
+        write(KIND_ABSENT);
       } else if (value instanceof String text) {
-        sized(TEXT, text.getBytes(StandardCharsets.UTF_8));
+        writeWithKindAndLength(KIND_TEXT, text.getBytes(StandardCharsets.UTF_8));
       } else if (value instanceof byte[] bytes) {
-        sized(BYTES, bytes);
+        writeWithKindAndLength(KIND_BYTES, bytes);
       } else {
-        sized(OF_CLIENT, ofClient.apply(value));
+        writeWithKindAndLength(KIND_CLIENT_VALUE, clientValueEncoder.apply(value));
       }
     }
 
-    private void sized(int kind, byte[] bytes) {
+    private void writeWithKindAndLength(int kind, byte[] bytes) {
       write(kind);
-      number(bytes.length);
+      writeInt(bytes.length);
       writeBytes(bytes);
     }
 
-    void texts(Map<String, String> texts) {
-      number(texts.size());
+    void writeTextMap(Map<String, String> texts) {
+      writeInt(texts.size());
       texts.forEach(
           (name, text) -> {
-            value(name);
-            value(text);
+            writeValue(name);
+            writeValue(text);
           });
     }
   }
 
-  private record Reader(ByteBuffer bytes, Function<byte[], Object> ofClient) {
+  private record Reader(ByteBuffer bytes, Function<byte[], Object> clientValueDecoder) {
 
-    @Nullable Object value() {
+    @Nullable Object readValue() {
       int kind = bytes.get();
-      if (kind == ABSENT) {
+      if (kind == KIND_ABSENT) {
         return null;
       }
       int size = bytes.getInt();
@@ -170,35 +170,35 @@ public final class Envelope {
       byte[] value = new byte[size];
       bytes.get(value);
       return switch (kind) {
-        case TEXT -> new String(value, StandardCharsets.UTF_8);
-        case BYTES -> value;
-        case OF_CLIENT -> ofClient.apply(value);
+        case KIND_TEXT -> new String(value, StandardCharsets.UTF_8);
+        case KIND_BYTES -> value;
+        case KIND_CLIENT_VALUE -> clientValueDecoder.apply(value);
         default -> throw new ClassCastException("A value of kind " + kind);
       };
     }
 
-    String text() {
-      if (value() instanceof String text) {
+    String readText() {
+      if (readValue() instanceof String text) {
         return text;
       }
       throw new ClassCastException("A text is missing");
     }
 
-    Map<String, String> texts() {
+    Map<String, String> readTextMap() {
       Map<String, String> texts = new LinkedHashMap<>();
       for (int left = bytes.getInt(); left > 0; left--) {
-        texts.put(text(), text());
+        texts.put(readText(), readText());
       }
       return Collections.unmodifiableMap(texts);
     }
 
-    RawMessage raw() {
-      Optional<byte[]> key = Optional.ofNullable((byte[]) value());
+    RawMessage readRawMessage() {
+      Optional<byte[]> key = Optional.ofNullable((byte[]) readValue());
       List<RawMessage.Header> headers = new ArrayList<>();
       for (int left = bytes.getInt(); left > 0; left--) {
-        headers.add(new RawMessage.Header(text(), Optional.ofNullable(value())));
+        headers.add(new RawMessage.Header(readText(), Optional.ofNullable(readValue())));
       }
-      return new RawMessage(key, headers, bytes.get() != 0, texts());
+      return new RawMessage(key, headers, bytes.get() != 0, readTextMap());
     }
   }
 }

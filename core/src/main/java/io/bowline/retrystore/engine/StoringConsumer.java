@@ -14,7 +14,7 @@ public interface StoringConsumer {
    * The last count of the consumer's retry store, at most 10 s old while that works; empty if it
    * has none.
    */
-  Optional<StoredKeys.Summary> lastCount();
+  Optional<StoredKeys.Summary> lastStoreSummary();
 
   /** The keys that the consumer has parked, without those in the retry store. */
   Set<String> parkedInMemory();

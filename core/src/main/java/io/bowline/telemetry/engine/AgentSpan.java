@@ -26,15 +26,15 @@ final class AgentSpan {
   private static final Tracer TRACER = GlobalOpenTelemetry.getTracer("io.bowline");
   private static final TextMapPropagator PROPAGATOR =
       GlobalOpenTelemetry.getPropagators().getTextMapPropagator();
-  private static final TextMapGetter<Map<?, ?>> HEADERS = new Headers();
+  private static final TextMapGetter<Map<?, ?>> HEADER_GETTER = new Headers();
 
-  private final Observation.Context observed;
+  private final Observation.Context observationContext;
   private final Span span;
   private final Context context;
 
-  private AgentSpan(Observation.Context observed, SpanKind kind, Context parent) {
-    this.observed = observed;
-    this.span = TRACER.spanBuilder(name()).setSpanKind(kind).setParent(parent).startSpan();
+  private AgentSpan(Observation.Context observationContext, SpanKind kind, Context parent) {
+    this.observationContext = observationContext;
+    this.span = TRACER.spanBuilder(spanName()).setSpanKind(kind).setParent(parent).startSpan();
     this.context = parent.with(span);
   }
 
@@ -48,40 +48,42 @@ final class AgentSpan {
     }
     if (observed instanceof SenderContext<?> sender) {
       AgentSpan started = new AgentSpan(observed, SpanKind.PRODUCER, Context.current());
-      started.inject(sender);
+      started.injectTraceHeaders(sender);
       return started;
     }
     if (observed instanceof ReceiverContext<?> receiver
         && receiver.getCarrier() instanceof Map<?, ?> headers) {
-      Context parent = PROPAGATOR.extract(Context.root(), headers, HEADERS);
+      Context parent = PROPAGATOR.extract(Context.root(), headers, HEADER_GETTER);
       return new AgentSpan(observed, SpanKind.CONSUMER, parent);
     }
     return null;
   }
 
-  private <C> void inject(SenderContext<C> sender) {
+  private <C> void injectTraceHeaders(SenderContext<C> sender) {
     PROPAGATOR.inject(context, sender.getCarrier(), sender.getSetter()::set);
   }
 
-  private String name() {
-    String contextual = observed.getContextualName();
-    return contextual != null ? contextual : Objects.requireNonNull(observed.getName());
+  private String spanName() {
+    String contextual = observationContext.getContextualName();
+    return contextual != null ? contextual : Objects.requireNonNull(observationContext.getName());
   }
 
   @SuppressWarnings("MustBeClosedChecker") // the caller closes the scope
-  TracingAgent.Scope open() {
+  TracingAgent.Scope openScope() {
     return context.makeCurrent()::close;
   }
 
-  void event(Observation.Event event) {
+  void addEvent(Observation.Event event) {
     span.addEvent(event.getContextualName());
   }
 
   /** Called after the observation has stopped, when its name and attributes are final. */
   void end(@Nullable Throwable failure) {
     if (span.isRecording()) {
-      span.updateName(name());
-      observed.getAllKeyValues().forEach(one -> span.setAttribute(one.getKey(), one.getValue()));
+      span.updateName(spanName());
+      observationContext
+          .getAllKeyValues()
+          .forEach(one -> span.setAttribute(one.getKey(), one.getValue()));
       if (failure != null) {
         span.recordException(failure).setStatus(StatusCode.ERROR);
       }

@@ -41,25 +41,26 @@ public final class MeterSet implements AutoCloseable {
    * The meters in use in each registry. The map is its own lock, and weak, so that an unused
    * registry is not kept.
    */
-  private static final Map<MeterRegistry, Map<Meter.Id, Shared>> USED = new WeakHashMap<>();
+  private static final Map<MeterRegistry, Map<Meter.Id, Shared>> METERS_BY_REGISTRY =
+      new WeakHashMap<>();
 
-  private static final Meter.Id UNUSED =
+  private static final Meter.Id NO_OP_METER_ID =
       new Meter.Id("unused", Tags.empty(), null, null, Meter.Type.OTHER);
 
   private final @Nullable MeterRegistry registry;
   private final List<Use> uses = new ArrayList<>();
   private boolean closed;
-  private boolean warned;
+  private boolean warnedOfRefusal;
 
   /** A meter, how many use it, and the parts that a gauge adds up. */
   private static final class Shared {
     final Meter meter;
-    final List<DoubleSupplier> parts;
-    int users;
+    final List<DoubleSupplier> gaugeValues;
+    int userCount;
 
-    Shared(Meter meter, List<DoubleSupplier> parts) {
+    Shared(Meter meter, List<DoubleSupplier> gaugeValues) {
       this.meter = meter;
-      this.parts = parts;
+      this.gaugeValues = gaugeValues;
     }
 
     Shared(Meter meter) {
@@ -67,7 +68,7 @@ public final class MeterSet implements AutoCloseable {
     }
   }
 
-  private record Use(Meter.Id id, @Nullable DoubleSupplier part) {}
+  private record Use(Meter.Id id, @Nullable DoubleSupplier gaugeValue) {}
 
   /** A set without meters, in this registry; without one its meters do nothing. */
   public MeterSet(@Nullable MeterRegistry registry) {
@@ -75,24 +76,25 @@ public final class MeterSet implements AutoCloseable {
   }
 
   /** Whether there is a registry; if not, values need not be computed. */
-  public boolean on() {
+  public boolean isEnabled() {
     return registry != null;
   }
 
   public Counter counter(String name, String description, Tags tags) {
-    return on()
+    return isEnabled()
         ? add(Counter.builder(name).description(description).tags(tags)::register)
-        : new NoopCounter(UNUSED);
+        : new NoopCounter(NO_OP_METER_ID);
   }
 
   public Timer timer(String name, String description, Tags tags) {
-    return on()
+    return isEnabled()
         ? add(Timer.builder(name).description(description).tags(tags)::register)
-        : new NoopTimer(UNUSED);
+        : new NoopTimer(NO_OP_METER_ID);
   }
 
-  /** The id of a gauge, for {@link #addGauge} and {@link #addLargest}. */
-  public static Meter.Id gauge(String name, @Nullable String unit, String description, Tags tags) {
+  /** The id of a gauge, for {@link #addGauge} and {@link #addMaxGauge}. */
+  public static Meter.Id gaugeId(
+      String name, @Nullable String unit, String description, Tags tags) {
     return new Meter.Id(name, tags, unit, description, Meter.Type.GAUGE);
   }
 
@@ -104,14 +106,14 @@ public final class MeterSet implements AutoCloseable {
    * @param register {@code Counter.builder(…)…::register}
    */
   public <M extends Meter> M add(Function<MeterRegistry, M> register) {
-    synchronized (USED) {
+    synchronized (METERS_BY_REGISTRY) {
       try {
         M meter = register.apply(requireNonNull(registry));
-        use(meter.getId(), null, first -> new Shared(meter));
+        retainMeter(meter.getId(), null, first -> new Shared(meter));
         return meter;
       } catch (RuntimeException refused) {
         M unseen = register.apply(new CompositeMeterRegistry());
-        warn(unseen.getId(), refused);
+        warnOfRefusalOnce(unseen.getId(), refused);
         return unseen;
       }
     }
@@ -123,7 +125,7 @@ public final class MeterSet implements AutoCloseable {
    * @param gauge its name, tags, unit and description
    */
   public void addGauge(Meter.Id gauge, DoubleSupplier part) {
-    add(gauge, part, DoubleStream::sum);
+    addAggregatedGauge(gauge, part, DoubleStream::sum);
   }
 
   /**
@@ -132,18 +134,20 @@ public final class MeterSet implements AutoCloseable {
    *
    * @param gauge its name, tags, unit and description
    */
-  public void addLargest(Meter.Id gauge, DoubleSupplier part) {
-    add(gauge, part, parts -> parts.filter(known -> !Double.isNaN(known)).max().orElse(Double.NaN));
+  public void addMaxGauge(Meter.Id gauge, DoubleSupplier part) {
+    addAggregatedGauge(
+        gauge, part, parts -> parts.filter(known -> !Double.isNaN(known)).max().orElse(Double.NaN));
   }
 
-  private void add(Meter.Id gauge, DoubleSupplier part, ToDoubleFunction<DoubleStream> together) {
-    synchronized (USED) {
+  private void addAggregatedGauge(
+      Meter.Id gauge, DoubleSupplier part, ToDoubleFunction<DoubleStream> aggregate) {
+    synchronized (METERS_BY_REGISTRY) {
       try {
-        if (on()) {
-          use(gauge, part, id -> register(id, together));
+        if (isEnabled()) {
+          retainMeter(gauge, part, id -> registerGauge(id, aggregate));
         }
       } catch (RuntimeException refused) {
-        warn(gauge, refused);
+        warnOfRefusalOnce(gauge, refused);
       }
     }
   }
@@ -152,10 +156,10 @@ public final class MeterSet implements AutoCloseable {
    * Registers a gauge once for all its users, since Micrometer ignores a second registration and
    * warns of it.
    */
-  private Shared register(Meter.Id id, ToDoubleFunction<DoubleStream> together) {
+  private Shared registerGauge(Meter.Id id, ToDoubleFunction<DoubleStream> aggregate) {
     List<DoubleSupplier> parts = new CopyOnWriteArrayList<>();
     Supplier<Number> value =
-        () -> together.applyAsDouble(parts.stream().mapToDouble(DoubleSupplier::getAsDouble));
+        () -> aggregate.applyAsDouble(parts.stream().mapToDouble(DoubleSupplier::getAsDouble));
     Meter gauge =
         Gauge.builder(id.getName(), value)
             .tags(id.getTags())
@@ -166,41 +170,42 @@ public final class MeterSet implements AutoCloseable {
     return new Shared(gauge, parts);
   }
 
-  private void warn(Meter.Id id, RuntimeException refused) {
-    if (!warned) {
+  private void warnOfRefusalOnce(Meter.Id id, RuntimeException refused) {
+    if (!warnedOfRefusal) {
       log.warn("The meter registry refused {}, which is not measured", id, refused);
     }
-    warned = true;
+    warnedOfRefusal = true;
   }
 
-  private void use(Meter.Id id, @Nullable DoubleSupplier part, Function<Meter.Id, Shared> first) {
-    Shared shared = used().computeIfAbsent(id, first);
-    shared.users++;
+  private void retainMeter(
+      Meter.Id id, @Nullable DoubleSupplier part, Function<Meter.Id, Shared> first) {
+    Shared shared = metersInUse().computeIfAbsent(id, first);
+    shared.userCount++;
     if (part != null) {
-      shared.parts.add(part);
+      shared.gaugeValues.add(part);
     }
     Use use = new Use(id, part);
     uses.add(use);
     if (closed) {
-      leave(use);
+      releaseMeter(use);
     }
   }
 
-  private Map<Meter.Id, Shared> used() {
-    return USED.computeIfAbsent(requireNonNull(registry), first -> new HashMap<>());
+  private Map<Meter.Id, Shared> metersInUse() {
+    return METERS_BY_REGISTRY.computeIfAbsent(requireNonNull(registry), first -> new HashMap<>());
   }
 
-  private void leave(Use use) {
-    Shared shared = used().get(use.id);
+  private void releaseMeter(Use use) {
+    Shared shared = metersInUse().get(use.id);
     if (shared == null) {
       return;
     }
-    if (use.part != null) {
-      shared.parts.remove(use.part);
+    if (use.gaugeValue != null) {
+      shared.gaugeValues.remove(use.gaugeValue);
     }
-    shared.users--;
-    if (shared.users == 0) {
-      used().remove(use.id);
+    shared.userCount--;
+    if (shared.userCount == 0) {
+      metersInUse().remove(use.id);
       requireNonNull(registry).remove(shared.meter);
     }
   }
@@ -208,8 +213,8 @@ public final class MeterSet implements AutoCloseable {
   /** Releases the meters; those without other users are removed from the registry. */
   @Override
   public void close() {
-    synchronized (USED) {
-      uses.forEach(this::leave);
+    synchronized (METERS_BY_REGISTRY) {
+      uses.forEach(this::releaseMeter);
       uses.clear();
       closed = true;
     }

@@ -6,10 +6,10 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the spans of Micrometer Tracing, which is no dependency. Thread-safe. */
-record MicrometerTracing(Class<?> contextKey, Method getSpan, Object noSpan) {
-  private static final @Nullable MicrometerTracing PRESENT = find();
+record MicrometerTracing(Class<?> contextKey, Method getSpan, Object noOpSpan) {
+  private static final @Nullable MicrometerTracing INSTANCE = findOnClassPath();
 
-  private static @Nullable MicrometerTracing find() {
+  private static @Nullable MicrometerTracing findOnClassPath() {
     try {
       Class<?> key =
           Class.forName("io.micrometer.tracing.handler.TracingObservationHandler$TracingContext");
@@ -23,13 +23,13 @@ record MicrometerTracing(Class<?> contextKey, Method getSpan, Object noSpan) {
 
   /** Whether a real tracer has started a span for this observation. */
   static boolean hasSpan(Observation.Context observed) {
-    if (PRESENT == null || !observed.containsKey(PRESENT.contextKey)) {
+    if (INSTANCE == null || !observed.containsKey(INSTANCE.contextKey)) {
       return false;
     }
     try {
-      Object tracing = observed.get(PRESENT.contextKey);
-      Object span = PRESENT.getSpan.invoke(tracing);
-      return span != null && !PRESENT.noSpan.equals(span);
+      Object tracing = observed.get(INSTANCE.contextKey);
+      Object span = INSTANCE.getSpan.invoke(tracing);
+      return span != null && !INSTANCE.noOpSpan.equals(span);
     } catch (ReflectiveOperationException failed) {
       throw new IllegalStateException("Cannot read the span of Micrometer Tracing", failed);
     }

@@ -26,24 +26,25 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ObservationTimers {
   /** The most topics of one name whose meters are kept at hand; others are looked up each time. */
-  private static final int MOST_TOPICS = 1_024;
+  private static final int MAX_CACHED_TOPICS = 1_024;
 
   /**
    * The number of meters that each registry has removed. The count is shared, since a registry's
    * listeners cannot be removed.
    */
-  private static final Map<MeterRegistry, AtomicInteger> REMOVALS =
+  private static final Map<MeterRegistry, AtomicInteger> REMOVAL_COUNTS =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  private final StockMetering stock;
-  private final Map<String, Named> byName = new ConcurrentHashMap<>();
+  private final StockMetering stockMetering;
+  private final Map<String, Named> timersByName = new ConcurrentHashMap<>();
 
   /** Counts the meters that the registry has removed, after which kept ones are looked up again. */
-  private final AtomicInteger removals;
+  private final AtomicInteger removalCount;
 
-  private ObservationTimers(StockMetering stock) {
-    this.stock = stock;
-    this.removals = REMOVALS.computeIfAbsent(stock.meters, ObservationTimers::countRemovals);
+  private ObservationTimers(StockMetering stockMetering) {
+    this.stockMetering = stockMetering;
+    this.removalCount =
+        REMOVAL_COUNTS.computeIfAbsent(stockMetering.meters, ObservationTimers::countRemovals);
   }
 
   private static AtomicInteger countRemovals(MeterRegistry meters) {
@@ -62,16 +63,16 @@ public final class ObservationTimers {
   }
 
   /** False once the registry has got another handler, predicate, filter or convention. */
-  public boolean isSufficient() {
-    return stock.isUnchanged();
+  public boolean canReplaceObservations() {
+    return stockMetering.isUnchanged();
   }
 
   /** The meters of observations whose only attribute is the topic. */
-  public Named named(String name) {
-    return byName.computeIfAbsent(
+  public Named forName(String name) {
+    return timersByName.computeIfAbsent(
         name,
         first ->
-            named(first, topic -> KeyValues.of(Messaging.DESTINATION, topic), KeyValues.empty()));
+            forName(first, topic -> KeyValues.of(Messaging.DESTINATION, topic), KeyValues.empty()));
   }
 
   /**
@@ -80,54 +81,55 @@ public final class ObservationTimers {
    * @param atStart the attributes of low cardinality, by topic
    * @param onSuccess those that change if it ends without a failure
    */
-  public Named named(String name, Function<String, KeyValues> atStart, KeyValues onSuccess) {
+  public Named forName(String name, Function<String, KeyValues> atStart, KeyValues onSuccess) {
     return new Named(name, atStart, onSuccess);
   }
 
-  private long now() {
-    return stock.meters.config().clock().monotonicTime();
+  private long nowNanos() {
+    return stockMetering.meters.config().clock().monotonicTime();
   }
 
   /**
    * Returns an {@code Iterable}, since calls with {@code Tags} would bind to overloads that
    * Micrometer 1.15 lacks.
    */
-  private static Iterable<Tag> tags(KeyValues attributes) {
+  private static Iterable<Tag> toTags(KeyValues attributes) {
     return Tags.of(attributes.stream().map(one -> Tag.of(one.getKey(), one.getValue())).toList());
   }
 
   /** The meters of the observations with one name. */
   public final class Named {
     private final String name;
-    private final Function<String, KeyValues> atStart;
-    private final KeyValues onSuccess;
+    private final Function<String, KeyValues> startAttributes;
+    private final KeyValues successAttributes;
     private final boolean enabled;
-    private final Map<String, Series> topics = new ConcurrentHashMap<>();
+    private final Map<String, Series> seriesByTopic = new ConcurrentHashMap<>();
 
-    private Named(String name, Function<String, KeyValues> atStart, KeyValues onSuccess) {
+    private Named(
+        String name, Function<String, KeyValues> startAttributes, KeyValues successAttributes) {
       this.name = name;
-      this.atStart = atStart;
-      this.onSuccess = onSuccess;
-      this.enabled = stock.isEnabled(name);
+      this.startAttributes = startAttributes;
+      this.successAttributes = successAttributes;
+      this.enabled = stockMetering.isEnabled(name);
     }
 
     /** Starts to time an operation; null if the name is disabled, or the registry failed. */
     public @Nullable Sample start(String topic) {
       try {
-        return enabled ? new Sample(series(topic)) : null;
+        return enabled ? new Sample(seriesOf(topic)) : null;
       } catch (RuntimeException | LinkageError broken) {
-        Watched.log(broken);
+        Watched.logFailure(broken);
         return null;
       }
     }
 
-    private Series series(String topic) {
-      Series series = topics.get(topic);
-      if (series == null || series.removalsBefore != removals.get()) {
+    private Series seriesOf(String topic) {
+      Series series = seriesByTopic.get(topic);
+      if (series == null || series.removalsBefore != removalCount.get()) {
         boolean known = series != null;
-        series = new Series(this, atStart.apply(topic));
-        if (known || topics.size() < MOST_TOPICS) {
-          topics.put(topic, series);
+        series = new Series(this, startAttributes.apply(topic));
+        if (known || seriesByTopic.size() < MAX_CACHED_TOPICS) {
+          seriesByTopic.put(topic, series);
         }
       }
       return series;
@@ -136,59 +138,62 @@ public final class ObservationTimers {
 
   /** The meters of one name and topic. */
   private final class Series {
-    final int removalsBefore = removals.get();
-    final Named of;
+    final int removalsBefore = removalCount.get();
+    final Named owner;
     final KeyValues attributes;
-    final @Nullable LongTaskTimer active;
+    final @Nullable LongTaskTimer activeTimer;
 
     /**
      * The timer of successes is registered at the first success, as Micrometer's handler would do.
      */
-    private volatile @Nullable Timer succeeded;
+    private volatile @Nullable Timer successTimer;
 
-    Series(Named of, KeyValues attributes) {
-      this.of = of;
+    Series(Named owner, KeyValues attributes) {
+      this.owner = owner;
       this.attributes = attributes;
-      this.active =
-          stock.timesActive
-              ? stock.meters.more().longTaskTimer(of.name + ".active", tags(attributes))
+      this.activeTimer =
+          stockMetering.hasLongTaskTimer
+              ? stockMetering
+                  .meters
+                  .more()
+                  .longTaskTimer(owner.name + ".active", toTags(attributes))
               : null;
     }
 
-    Timer succeeded() {
-      Timer timer = succeeded;
+    Timer successTimer() {
+      Timer timer = successTimer;
       if (timer == null) {
-        timer = timer(of.onSuccess, "none");
-        succeeded = timer;
+        timer = timer(owner.successAttributes, "none");
+        successTimer = timer;
       }
       return timer;
     }
 
     Timer timer(KeyValues changed, String error) {
-      KeyValues ended = stock.filter(of.name, attributes.and(changed));
-      return stock.meters.timer(of.name, tags(ended.and("error", error)));
+      KeyValues ended = stockMetering.applyFilters(owner.name, attributes.and(changed));
+      return stockMetering.meters.timer(owner.name, toTags(ended.and("error", error)));
     }
   }
 
   /** One running operation. It is stopped once. */
   public final class Sample {
     private final Series series;
-    private final LongTaskTimer.@Nullable Sample active;
-    private final long begun;
+    private final LongTaskTimer.@Nullable Sample activeSample;
+    private final long startNanos;
 
     private Sample(Series series) {
       this.series = series;
-      this.active = series.active == null ? null : series.active.start();
-      this.begun = now();
+      this.activeSample = series.activeTimer == null ? null : series.activeTimer.start();
+      this.startNanos = nowNanos();
     }
 
     /** Counts an event of the operation. */
-    public void count(String event) {
-      Watched.quietly(
+    public void countEvent(String event) {
+      Watched.runLoggingFailure(
           () ->
-              stock
+              stockMetering
                   .meters
-                  .counter(series.of.name + "." + event, tags(series.attributes))
+                  .counter(series.owner.name + "." + event, toTags(series.attributes))
                   .increment());
     }
 
@@ -199,29 +204,29 @@ public final class ObservationTimers {
 
     /** Ends the operation, with the attributes that its failure changes. */
     public void stop(@Nullable Throwable failure, KeyValues changed) {
-      record(failure, changed, 1);
+      recordDuration(failure, changed, 1);
     }
 
     /** Ends the sample as this many successful operations, each with an equal share of the time. */
-    public void stopAs(int operations) {
-      record(null, KeyValues.empty(), operations);
+    public void stopAsBatch(int operations) {
+      recordDuration(null, KeyValues.empty(), operations);
     }
 
-    private void record(@Nullable Throwable failure, KeyValues changed, int operations) {
+    private void recordDuration(@Nullable Throwable failure, KeyValues changed, int operations) {
       try {
-        long nanos = now() - begun;
-        if (active != null) {
-          active.stop();
+        long nanos = nowNanos() - startNanos;
+        if (activeSample != null) {
+          activeSample.stop();
         }
         for (int i = 0; i < operations; i++) {
           Timer timer =
               failure == null
-                  ? series.succeeded()
+                  ? series.successTimer()
                   : series.timer(changed, failure.getClass().getSimpleName());
           timer.record(nanos / operations, TimeUnit.NANOSECONDS);
         }
       } catch (RuntimeException | LinkageError broken) {
-        Watched.log(broken);
+        Watched.logFailure(broken);
       }
     }
   }

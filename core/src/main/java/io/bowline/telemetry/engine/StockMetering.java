@@ -36,7 +36,7 @@ final class StockMetering {
    * The classes by which Spring Boot 3 and 4 apply {@code management.observations}. They read only
    * an observation's name.
    */
-  private static final Set<String> BOOT_PROPERTIES =
+  private static final Set<String> BOOT_PROPERTY_FILTERS =
       Set.of(
           "org.springframework.boot.actuate.autoconfigure.observation.PropertiesObservationFilterPredicate",
           "org.springframework.boot.micrometer.observation.autoconfigure.PropertiesObservationFilterPredicate");
@@ -45,16 +45,16 @@ final class StockMetering {
    * The field with the only option of Micrometer's meter handler: its name up to 1.17, and from
    * 1.18.
    */
-  private static final Set<String> TIMES_ACTIVE =
+  private static final Set<String> LONG_TASK_TIMER_FIELDS =
       Set.of("shouldCreateLongTaskTimer", "includeActiveObservationLongTaskTimer");
 
   final MeterRegistry meters;
 
   /** Whether running observations have a long task timer. */
-  final boolean timesActive;
+  final boolean hasLongTaskTimer;
 
   private final Parts parts;
-  private final int size;
+  private final int initialPartCount;
 
   /** The registry's own lists, which can only grow. */
   private record Parts(
@@ -67,11 +67,12 @@ final class StockMetering {
     }
   }
 
-  private StockMetering(MeterRegistry meters, boolean timesActive, Parts parts, int size) {
+  private StockMetering(
+      MeterRegistry meters, boolean hasLongTaskTimer, Parts parts, int initialPartCount) {
     this.meters = meters;
-    this.timesActive = timesActive;
+    this.hasLongTaskTimer = hasLongTaskTimer;
     this.parts = parts;
-    this.size = size;
+    this.initialPartCount = initialPartCount;
   }
 
   /**
@@ -81,7 +82,7 @@ final class StockMetering {
   static @Nullable StockMetering of(ObservationRegistry registry) {
     try {
       return registry.getClass() == ObservationRegistry.create().getClass()
-          ? read(registry.observationConfig())
+          ? readConfig(registry.observationConfig())
           : null;
     } catch (ReflectiveOperationException | RuntimeException | LinkageError unknown) {
       log.debug("The configuration of the observation registry cannot be read", unknown);
@@ -89,34 +90,34 @@ final class StockMetering {
     }
   }
 
-  private static @Nullable StockMetering read(ObservationConfig config)
+  private static @Nullable StockMetering readConfig(ObservationConfig config)
       throws ReflectiveOperationException {
     Map<String, @Nullable Object> lists = readFields(config);
     Parts parts =
         new Parts(
-            list(lists, "observationHandlers"),
-            list(lists, "observationConventions"),
-            list(lists, "observationPredicates"),
-            list(lists, "observationFilters"));
+            collectionField(lists, "observationHandlers"),
+            collectionField(lists, "observationConventions"),
+            collectionField(lists, "observationPredicates"),
+            collectionField(lists, "observationFilters"));
     int size = parts.size();
-    List<?> handlers = flatten(parts.handlers).toList();
+    List<?> handlers = flattenHandlers(parts.handlers).toList();
     if (lists.size() != 4
         || handlers.size() != 1
         || handlers.get(0).getClass() != DefaultMeterObservationHandler.class
         || !parts.conventions.isEmpty()
         || !Stream.concat(parts.predicates.stream(), parts.filters.stream())
-            .allMatch(one -> BOOT_PROPERTIES.contains(one.getClass().getName()))) {
+            .allMatch(one -> BOOT_PROPERTY_FILTERS.contains(one.getClass().getName()))) {
       return null;
     }
     Map<String, @Nullable Object> options = readFields(handlers.get(0));
     return options.remove("meterRegistry") instanceof MeterRegistry meters
             && options.size() == 1
-            && TIMES_ACTIVE.containsAll(options.keySet())
+            && LONG_TASK_TIMER_FIELDS.containsAll(options.keySet())
         ? new StockMetering(meters, options.containsValue(true), parts, size)
         : null;
   }
 
-  private static Collection<?> list(Map<String, @Nullable Object> fields, String name)
+  private static Collection<?> collectionField(Map<String, @Nullable Object> fields, String name)
       throws NoSuchFieldException {
     if (fields.get(name) instanceof Collection<?> list) {
       return list;
@@ -136,36 +137,36 @@ final class StockMetering {
   }
 
   /** Spring Boot puts handlers into groups. */
-  private static Stream<Object> flatten(Collection<?> handlers) {
+  private static Stream<Object> flattenHandlers(Collection<?> handlers) {
     return handlers.stream()
         .flatMap(
             one ->
                 one.getClass() == FirstMatchingCompositeObservationHandler.class
                         || one.getClass() == AllMatchingCompositeObservationHandler.class
-                    ? flatten(((CompositeObservationHandler) one).getHandlers())
+                    ? flattenHandlers(((CompositeObservationHandler) one).getHandlers())
                     : Stream.of(one));
   }
 
   /** Whether nothing was added to the registry since it was read. */
   boolean isUnchanged() {
-    return parts.size() == size;
+    return parts.size() == initialPartCount;
   }
 
   boolean isEnabled(String name) {
     return parts.predicates.stream()
-        .allMatch(one -> ((ObservationPredicate) one).test(name, context(name)));
+        .allMatch(one -> ((ObservationPredicate) one).test(name, newContext(name)));
   }
 
   /** The tags of an ended observation, with those that filters add. */
-  KeyValues filter(String name, KeyValues tags) {
-    Observation.Context context = context(name).addLowCardinalityKeyValues(tags);
+  KeyValues applyFilters(String name, KeyValues tags) {
+    Observation.Context context = newContext(name).addLowCardinalityKeyValues(tags);
     for (Object filter : parts.filters) {
       context = ((ObservationFilter) filter).map(context);
     }
     return context.getLowCardinalityKeyValues();
   }
 
-  private static Observation.Context context(String name) {
+  private static Observation.Context newContext(String name) {
     Observation.Context context = new Observation.Context();
     context.setName(name);
     return context;

@@ -21,8 +21,8 @@ public final class Watched {
   private static final AtomicBoolean WARNED = new AtomicBoolean();
 
   /** Takes the place of the user's registry if there is none; null unless the agent needs spans. */
-  public static final @Nullable ObservationRegistry WITHOUT_REGISTRY =
-      TracingAgent.isActive() ? observingAll() : null;
+  public static final @Nullable ObservationRegistry FALLBACK_REGISTRY =
+      TracingAgent.isActive() ? newFallbackRegistry() : null;
 
   private final Observation observation;
   private final @Nullable AgentSpan span;
@@ -33,16 +33,16 @@ public final class Watched {
   }
 
   /** A registry without a handler would create no observations. */
-  private static ObservationRegistry observingAll() {
+  private static ObservationRegistry newFallbackRegistry() {
     ObservationRegistry registry = ObservationRegistry.create();
     registry.observationConfig().observationHandler(context -> true);
     return registry;
   }
 
   /** Starts an observation; null if that failed, and the work continues without it. */
-  public static @Nullable Watched start(Supplier<Observation> made) {
+  public static @Nullable Watched start(Supplier<Observation> factory) {
     try {
-      Observation observation = made.get();
+      Observation observation = factory.get();
       if (!TracingAgent.isActive() || !(observation.getContext() instanceof ReceiverContext)) {
         return new Watched(observation.start());
       }
@@ -53,17 +53,17 @@ public final class Watched {
         scope.close();
       }
     } catch (RuntimeException | LinkageError broken) {
-      log(broken);
+      logFailure(broken);
       return null;
     }
   }
 
   /** Makes this observation the current one of the thread, until the scope is closed. */
-  public Scope open() {
+  public Scope openScope() {
     if (!TracingAgent.isActive()) {
       return openObservation();
     }
-    TracingAgent.Scope outer = span == null ? TracingAgent.detach() : span.open();
+    TracingAgent.Scope outer = span == null ? TracingAgent.detach() : span.openScope();
     Scope inner = openObservation();
     return () -> {
       inner.close();
@@ -74,40 +74,40 @@ public final class Watched {
   private Scope openObservation() {
     try {
       Observation.Scope scope = observation.openScope();
-      return () -> quietly(scope::close);
+      return () -> runLoggingFailure(scope::close);
     } catch (RuntimeException | LinkageError broken) {
-      log(broken);
+      logFailure(broken);
       return () -> {};
     }
   }
 
-  public void event(Observation.Event event) {
-    quietly(() -> observation.event(event));
+  public void recordEvent(Observation.Event event) {
+    runLoggingFailure(() -> observation.event(event));
     if (span != null) {
-      quietly(() -> span.event(event));
+      runLoggingFailure(() -> span.addEvent(event));
     }
   }
 
   /** Ends the observation. */
   public void stop(@Nullable Throwable failure) {
     if (failure != null) {
-      quietly(() -> observation.error(failure));
+      runLoggingFailure(() -> observation.error(failure));
     }
-    quietly(observation::stop);
+    runLoggingFailure(observation::stop);
     if (span != null) {
-      quietly(() -> span.end(failure));
+      runLoggingFailure(() -> span.end(failure));
     }
   }
 
-  static void quietly(Runnable step) {
+  static void runLoggingFailure(Runnable step) {
     try {
       step.run();
     } catch (RuntimeException | LinkageError broken) {
-      log(broken);
+      logFailure(broken);
     }
   }
 
-  static void log(Throwable broken) {
+  static void logFailure(Throwable broken) {
     if (WARNED.compareAndSet(false, true)) {
       log.warn("An observation failed; the work continues, but may be missing in traces", broken);
     } else {

@@ -25,18 +25,20 @@ final class AuditWarnings {
 
   static List<String> of(AuditReport report) {
     List<String> warnings = new ArrayList<>();
-    byCause(report, Status.FAIL).forEach(same -> warnings.add(describe(same)));
-    Collection<List<Finding>> unverifiable = byCause(report, Status.UNVERIFIABLE);
+    groupByCause(report, Status.FAIL).forEach(same -> warnings.add(describeFindings(same)));
+    Collection<List<Finding>> unverifiable = groupByCause(report, Status.UNVERIFIABLE);
     if (!unverifiable.isEmpty()) {
       int checks = unverifiable.stream().mapToInt(List::size).sum();
       String heading = Plural.of(checks, "check") + " could not be made.\n  ";
       warnings.add(
-          unverifiable.stream().map(AuditWarnings::describe).collect(joining("\n  ", heading, "")));
+          unverifiable.stream()
+              .map(AuditWarnings::describeFindings)
+              .collect(joining("\n  ", heading, "")));
     }
     return warnings;
   }
 
-  private static Collection<List<Finding>> byCause(AuditReport report, Status status) {
+  private static Collection<List<Finding>> groupByCause(AuditReport report, Status status) {
     return report.topics().stream()
         .flatMap(topic -> topic.findings().stream())
         .filter(finding -> finding.status() == status && !finding.isFine())
@@ -50,7 +52,7 @@ final class AuditWarnings {
   }
 
   /** The first finding of a cause in full, and the names of the other checks. */
-  private static String describe(List<Finding> same) {
+  private static String describeFindings(List<Finding> same) {
     if (same.size() == 1) {
       return same.get(0).toString();
     }

@@ -32,22 +32,24 @@ import org.slf4j.LoggerFactory;
  */
 public final class Auditor {
   private static final Logger log = LoggerFactory.getLogger(Auditor.class);
-  private static final String LATE = "Messages that are not read by then are deleted.";
+  private static final String UNREAD_DELETED_MESSAGE =
+      "Messages that are not read by then are deleted.";
 
   /**
    * The checks of settings that delete unread messages. Such a setting may be harmless while a
    * topic has a consumer, but not without one.
    */
-  private static final Set<String> DELETE_UNREAD = Set.of("expires", "message-ttl", "overflow");
+  private static final Set<String> UNREAD_DELETION_CHECKS =
+      Set.of("expires", "message-ttl", "overflow");
 
   private final BrokerAdmin admin;
-  private final Audited use;
-  private final TopicAudit stored;
+  private final Audited topicUse;
+  private final TopicAudit brokerAudit;
 
-  private Auditor(BrokerAdmin admin, Audited use) {
+  private Auditor(BrokerAdmin admin, Audited topicUse) {
     this.admin = admin;
-    this.use = use;
-    this.stored = admin.audit(use.topic());
+    this.topicUse = topicUse;
+    this.brokerAudit = admin.audit(topicUse.topic());
   }
 
   /**
@@ -56,7 +58,7 @@ public final class Auditor {
    * @throws TransportException REFUSED if there is no such topic; UNKNOWN if no answer came
    */
   public static TopicAudit audit(BrokerAdmin admin, Audited use) {
-    return new Auditor(admin, use).all();
+    return new Auditor(admin, use).runAllChecks();
   }
 
   /**
@@ -64,43 +66,46 @@ public final class Auditor {
    *
    * @throws AuditRefused if the mode is ENFORCE and a problem is critical
    */
-  public static void log(AuditMode mode, AuditReport report) {
+  public static void logAndEnforce(AuditMode mode, AuditReport report) {
     AuditWarnings.of(report).forEach(line -> log.warn("Audit of {}: {}", report.broker(), line));
     if (mode == AuditMode.ENFORCE && !report.critical().isEmpty()) {
       throw new AuditRefused(report);
     }
   }
 
-  private TopicAudit all() {
-    List<Finding> findings = new ArrayList<>(stored.findings());
-    for (String group : use.groups()) {
-      findings.add(kept(group));
-      findings.add(settings(group));
-      findings.add(age(group));
+  private TopicAudit runAllChecks() {
+    List<Finding> findings = new ArrayList<>(brokerAudit.findings());
+    for (String group : topicUse.groups()) {
+      findings.add(checkMessagesAreKept(group));
+      findings.add(checkGroupSettings(group));
+      findings.add(checkBacklogAge(group));
     }
-    use.deadLetters().ifPresent(topic -> findings.add(beside("dead-letters", topic)));
-    use.parking().ifPresent(topic -> findings.add(beside("parking", topic)));
-    use.dedupeWindow().ifPresent(window -> findings.add(dedupeWindow(window)));
-    use.keepsSent().ifPresent(kept -> findings.add(outboxRetention(kept)));
-    return new TopicAudit(stored.topic(), stored.durability(), stored.retention(), findings);
+    topicUse
+        .deadLetters()
+        .ifPresent(topic -> findings.add(checkRelatedTopic("dead-letters", topic)));
+    topicUse.parking().ifPresent(topic -> findings.add(checkRelatedTopic("parking", topic)));
+    topicUse.dedupeWindow().ifPresent(window -> findings.add(checkDedupeWindow(window)));
+    topicUse.keepsSent().ifPresent(kept -> findings.add(checkOutboxRetention(kept)));
+    return new TopicAudit(
+        brokerAudit.topic(), brokerAudit.durability(), brokerAudit.retention(), findings);
   }
 
-  private String reader(String group) {
-    return "group %s of topic %s".formatted(group, use.topic());
+  private String describeGroup(String group) {
+    return "group %s of topic %s".formatted(group, topicUse.topic());
   }
 
   /** Whether the broker keeps what is sent now for a group. */
-  private Finding kept(String group) {
-    Check check = Check.critical("group", reader(group));
+  private Finding checkMessagesAreKept(String group) {
+    Check check = Check.critical("group", describeGroup(group));
     try {
-      Backlog left = admin.backlog(use.topic(), group);
+      Backlog left = admin.backlog(topicUse.topic(), group);
       String read = "backlog: %d (%s)".formatted(left.messages(), left.quality());
       return check.pass(read, "Messages sent now are kept for it.");
     } catch (TransportException e) {
-      String said = said(e);
+      String said = refusalReason(e);
       // Without a right to read the retention, the groups cannot be read either.
-      return stored.retention().value().isEmpty()
-          ? check.unverifiable(said, stored.retention().remedy())
+      return brokerAudit.retention().value().isEmpty()
+          ? check.unverifiable(said, brokerAudit.retention().remedy())
           : check.fail(
               said,
               "Messages sent before its first member starts are not kept for it.",
@@ -109,18 +114,18 @@ public final class Auditor {
   }
 
   /** Checks whether the broker's settings for a group are those that Bowline would create. */
-  private Finding settings(String group) {
-    Check check = Check.warning("group-settings", reader(group));
+  private Finding checkGroupSettings(String group) {
+    Check check = Check.warning("group-settings", describeGroup(group));
     List<Part> parts;
     try {
-      Provisioning topic = asItIs(TopicSpec.of(use.topic()));
-      TopicSpec both = TopicSpec.of(use.topic()).lanes(topic.lanes()).groups(group);
-      parts = otherwise(admin.plan(both));
+      Provisioning topic = planWithActualLanes(TopicSpec.of(topicUse.topic()));
+      TopicSpec both = TopicSpec.of(topicUse.topic()).lanes(topic.lanes()).groups(group);
+      parts = partsNotAsRequested(admin.plan(both));
       // Differences that exist without the group too belong to the topic, which has findings of
       // its own.
-      parts.removeAll(otherwise(topic));
+      parts.removeAll(partsNotAsRequested(topic));
     } catch (TransportException e) {
-      return check.unverifiable(said(e), "correct that, and repeat the audit");
+      return check.unverifiable(refusalReason(e), "correct that, and repeat the audit");
     }
     if (parts.isEmpty()) {
       return check.pass("as Bowline creates it", "It keeps order per key, and every attempt.");
@@ -134,28 +139,28 @@ public final class Auditor {
         : check.unverifiable(read, "create the group, or grant the right to read it");
   }
 
-  private Provisioning asItIs(TopicSpec spec) {
+  private Provisioning planWithActualLanes(TopicSpec spec) {
     Provisioning plan = admin.plan(spec);
     return plan.lanes() == spec.lanes() ? plan : admin.plan(spec.lanes(plan.lanes()));
   }
 
-  private static List<Part> otherwise(Provisioning plan) {
+  private static List<Part> partsNotAsRequested(Provisioning plan) {
     return plan.parts().stream()
         .filter(part -> part.state() != State.PRESENT)
         .collect(Collectors.toCollection(ArrayList::new));
   }
 
   /** Returns why the broker refused to answer. Any other failure is no finding, and is rethrown. */
-  private static String said(TransportException e) {
+  private static String refusalReason(TransportException e) {
     if (e.verdict() != Verdict.REFUSED) {
       throw e;
     }
     return String.valueOf(e.getMessage());
   }
 
-  private Finding age(String group) {
-    Check check = Check.warning("backlog-age", reader(group));
-    return stored
+  private Finding checkBacklogAge(String group) {
+    Check check = Check.warning("backlog-age", describeGroup(group));
+    return brokerAudit
         .retention()
         .judge(
             check,
@@ -164,22 +169,24 @@ public final class Auditor {
                     ? check.pass(
                         "kept until they are read",
                         "A group can fall behind without losing messages.")
-                    : unread(group, kept.dividedBy(2)).judge(check, old -> age(check, kept, old)));
+                    : hasUnreadOlderThan(group, kept.dividedBy(2))
+                        .judge(check, old -> backlogAgeFinding(check, kept, old)));
   }
 
-  private Fact<Boolean> unread(String group, Duration time) {
+  private Fact<Boolean> hasUnreadOlderThan(String group, Duration time) {
     try {
-      return admin.unreadFor(use.topic(), group, time);
+      return admin.unreadFor(topicUse.topic(), group, time);
     } catch (TransportException e) {
-      return Fact.unknown(said(e), "create the group, or correct that, and repeat the audit");
+      return Fact.unknown(
+          refusalReason(e), "create the group, or correct that, and repeat the audit");
     }
   }
 
-  private static Finding age(Check check, Duration kept, boolean old) {
+  private static Finding backlogAgeFinding(Check check, Duration kept, boolean old) {
     return old
         ? check.fail(
             "there are unread messages older than half of the retention of %s".formatted(kept),
-            LATE,
+            UNREAD_DELETED_MESSAGE,
             "find out why the group is behind, or extend the retention")
         : check.pass(
             "all unread messages are younger than half of the retention of " + kept,
@@ -191,34 +198,35 @@ public final class Auditor {
   }
 
   /** Checks that a dead-letter or parking topic is at least as safe as the audited one. */
-  private Finding beside(String name, String topic) {
+  private Finding checkRelatedTopic(String name, String topic) {
     Check check = Check.critical(name, "topic " + topic);
     TopicAudit other;
     try {
       other = admin.audit(topic);
     } catch (TransportException e) {
       return check.fail(
-          said(e),
+          refusalReason(e),
           "A consumer that needs it does not start.",
           "create it: TopicSpec.deadLetters and ensure");
     }
-    return compared(check, other);
+    return compareWithSourceTopic(check, other);
   }
 
-  private Finding compared(Check check, TopicAudit other) {
-    String read = "%s, its source %s".formatted(other.durability(), stored.durability());
+  private Finding compareWithSourceTopic(Check check, TopicAudit other) {
+    String read = "%s, its source %s".formatted(other.durability(), brokerAudit.durability());
     if (other.durability() == Durability.UNVERIFIED
-        || stored.durability() == Durability.UNVERIFIED) {
+        || brokerAudit.durability() == Durability.UNVERIFIED) {
       return check.unverifiable(read, "audit both topics");
     }
-    List<String> deleting = failed(other).stream().filter(DELETE_UNREAD::contains).toList();
+    List<String> deleting =
+        failedCriticalChecks(other).stream().filter(UNREAD_DELETION_CHECKS::contains).toList();
     if (!deleting.isEmpty()) {
       return check.fail(
           "%s; deletes unread messages by %s".formatted(read, String.join(", ", deleting)),
           "Messages wait there without a consumer, so they are deleted.",
           "follow the audit of topic " + other.topic());
     }
-    List<String> worse = worse(other);
+    List<String> worse = checksWorseThanSource(other);
     return worse.isEmpty()
         ? check.pass(read, "Messages are as safe there as before.")
         : check.fail(
@@ -227,19 +235,19 @@ public final class Auditor {
             "follow the audit of topic " + other.topic());
   }
 
-  private List<String> worse(TopicAudit other) {
-    List<String> ours = failed(stored);
+  private List<String> checksWorseThanSource(TopicAudit other) {
+    List<String> ours = failedCriticalChecks(brokerAudit);
     List<String> worse =
-        failed(other).stream()
+        failedCriticalChecks(other).stream()
             .filter(check -> !ours.contains(check))
             .collect(Collectors.toCollection(ArrayList::new));
-    if (!other.durability().isAsGoodAs(stored.durability())) {
+    if (!other.durability().isAsGoodAs(brokerAudit.durability())) {
       worse.add("durability");
     }
     return worse;
   }
 
-  private static List<String> failed(TopicAudit audit) {
+  private static List<String> failedCriticalChecks(TopicAudit audit) {
     return audit.critical().stream().map(finding -> finding.check().name()).toList();
   }
 
@@ -247,10 +255,10 @@ public final class Auditor {
    * The dedupe window should cover the retention, since a message may be redelivered for as long as
    * it is kept.
    */
-  private Finding dedupeWindow(Duration window) {
-    String where = "topic " + use.topic();
+  private Finding checkDedupeWindow(Duration window) {
+    String where = "topic " + topicUse.topic();
     Check check = Check.warning("dedupe-window", where);
-    return stored
+    return brokerAudit
         .retention()
         .judge(
             check,
@@ -274,12 +282,12 @@ public final class Auditor {
             });
   }
 
-  private Finding outboxRetention(Duration kept) {
-    Check check = Check.warning("outbox-retention", "the outbox of topic " + use.topic());
-    if (use.dedupeWindow().isEmpty()) {
+  private Finding checkOutboxRetention(Duration kept) {
+    Check check = Check.warning("outbox-retention", "the outbox of topic " + topicUse.topic());
+    if (topicUse.dedupeWindow().isEmpty()) {
       return check.unverifiable("the dedupe window is not known", "pass it with dedupeWindow");
     }
-    Duration window = use.dedupeWindow().get();
+    Duration window = topicUse.dedupeWindow().get();
     String read = "sent messages kept for %s, remembered for %s".formatted(kept, window);
     return kept.compareTo(window) <= 0
         ? check.pass(read, "A message that the outbox sends again is recognized.")

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Metrics of the connections of a transport: how often they are lost and restored, and how long the
  * broker accepts no messages. The first {@value #MAX_NAMES} connections and causes have tags of
- * their own, further ones share {@value #OTHER}. Thread-safe; called in order by a {@link
+ * their own, further ones share {@value #OVERFLOW_TAG}. Thread-safe; called in order by a {@link
  * BrokerState}.
  */
 public final class BrokerMeters implements BrokerEvents, AutoCloseable {
@@ -24,60 +24,60 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   public static final int MAX_NAMES = 32;
 
   /** The tag that connections and causes beyond the limit share. */
-  public static final String OTHER = "(other)";
+  public static final String OVERFLOW_TAG = "(other)";
 
   private final MeterSet meters;
-  private final String broker;
+  private final String brokerKind;
   private final Map<String, Connection> connections = new HashMap<>();
   private final Map<String, Cause> causes = new HashMap<>();
-  private final Map<String, LongTaskTimer.Sample> blocked = new HashMap<>();
+  private final Map<String, LongTaskTimer.Sample> activeSamplesByCause = new HashMap<>();
 
-  private record Connection(Counter lost, Counter restored) {}
+  private record Connection(Counter lostCounter, Counter restoredCounter) {}
 
-  private record Cause(LongTaskTimer active, Timer over) {}
+  private record Cause(LongTaskTimer activeTimer, Timer endedTimer) {}
 
   /**
    * Measures into a registry.
    *
-   * @param broker the kind of broker, such as {@code kafka}
+   * @param brokerKind the kind of broker, such as {@code kafka}
    */
-  public BrokerMeters(MeterRegistry registry, String broker) {
+  public BrokerMeters(MeterRegistry registry, String brokerKind) {
     this.meters = new MeterSet(registry);
-    this.broker = broker;
+    this.brokerKind = brokerKind;
   }
 
   @Override
   public synchronized void lost(String connection, String why) {
-    connection(connection).lost.increment();
+    metersOfConnection(connection).lostCounter.increment();
   }
 
   @Override
   public synchronized void restored(String connection) {
-    connection(connection).restored.increment();
+    metersOfConnection(connection).restoredCounter.increment();
   }
 
   @Override
   public synchronized void blocked(String cause, String why) {
-    if (!blocked.containsKey(cause)) {
-      blocked.put(cause, cause(cause).active.start());
+    if (!activeSamplesByCause.containsKey(cause)) {
+      activeSamplesByCause.put(cause, metersOfCause(cause).activeTimer.start());
     }
   }
 
   @Override
   public synchronized void unblocked(String cause) {
-    LongTaskTimer.Sample sample = blocked.remove(cause);
+    LongTaskTimer.Sample sample = activeSamplesByCause.remove(cause);
     if (sample != null) {
       long nanos = sample.stop();
-      cause(cause).over.record(nanos, TimeUnit.NANOSECONDS);
+      metersOfCause(cause).endedTimer.record(nanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  private Connection connection(String name) {
-    return connections.computeIfAbsent(bounded(connections, name), this::newConnection);
+  private Connection metersOfConnection(String name) {
+    return connections.computeIfAbsent(nameOrOverflowTag(connections, name), this::newConnection);
   }
 
   private Connection newConnection(String name) {
-    Tags tags = Tags.of("broker", broker, "connection", name);
+    Tags tags = Tags.of("broker", brokerKind, "connection", name);
     return new Connection(
         meters.counter("bowline.connection.lost", "Connections to the broker that were lost", tags),
         meters.counter(
@@ -86,12 +86,12 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
             tags));
   }
 
-  private Cause cause(String name) {
-    return causes.computeIfAbsent(bounded(causes, name), this::newCause);
+  private Cause metersOfCause(String name) {
+    return causes.computeIfAbsent(nameOrOverflowTag(causes, name), this::newCause);
   }
 
   private Cause newCause(String name) {
-    Tags tags = Tags.of("broker", broker, "cause", name);
+    Tags tags = Tags.of("broker", brokerKind, "cause", name);
     return new Cause(
         meters.add(
             LongTaskTimer.builder("bowline.broker.blocked.active")
@@ -104,15 +104,15 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
             tags));
   }
 
-  private static String bounded(Map<String, ?> known, String name) {
-    return known.containsKey(name) || known.size() < MAX_NAMES ? name : OTHER;
+  private static String nameOrOverflowTag(Map<String, ?> known, String name) {
+    return known.containsKey(name) || known.size() < MAX_NAMES ? name : OVERFLOW_TAG;
   }
 
   /** Removes the meters from the registry. */
   @Override
   public synchronized void close() {
-    blocked.values().forEach(LongTaskTimer.Sample::stop);
-    blocked.clear();
+    activeSamplesByCause.values().forEach(LongTaskTimer.Sample::stop);
+    activeSamplesByCause.clear();
     meters.close();
   }
 }

@@ -16,9 +16,9 @@ public final class Capabilities {
   /** Stands in for a subscription that cannot pause lanes, and so reports a lane count of 0. */
   public static final LanePausing NO_PAUSING = () -> 0;
 
-  public static final LossFacts USUAL_FACTS = new LossFacts() {};
+  public static final LossFacts DEFAULT_LOSS_FACTS = new LossFacts() {};
 
-  public static final GroupStarting NO_STARTING =
+  public static final GroupStarting NO_GROUP_STARTING =
       (spec, time) -> {
         throw new TransportException(
             Verdict.REFUSED,
@@ -26,7 +26,7 @@ public final class Capabilities {
                 .formatted(spec.group(), spec.topic()));
       };
 
-  public static final HeaderCodec AS_TEXT =
+  public static final HeaderCodec TEXT_HEADER_CODEC =
       new HeaderCodec() {
         @Override
         public byte[] encode(Object value) {
@@ -46,14 +46,14 @@ public final class Capabilities {
   }
 
   public static LossFacts lossFacts(Subscription subscription) {
-    return subscription.capability(LossFacts.class).orElse(USUAL_FACTS);
+    return subscription.capability(LossFacts.class).orElse(DEFAULT_LOSS_FACTS);
   }
 
   public static GroupStarting groupStarting(Transport transport) {
-    return transport.capability(GroupStarting.class).orElse(NO_STARTING);
+    return transport.capability(GroupStarting.class).orElse(NO_GROUP_STARTING);
   }
 
   public static HeaderCodec headerCodec(Transport transport) {
-    return transport.capability(HeaderCodec.class).orElse(AS_TEXT);
+    return transport.capability(HeaderCodec.class).orElse(TEXT_HEADER_CODEC);
   }
 }

@@ -12,15 +12,15 @@ public final class EnsuredGroups {
   /** The remembered groups serve only a warning, so the oldest may be forgotten. */
   private static final int MAX_GROUPS = 10_000;
 
-  private final Map<List<String>, Boolean> named = new BoundedMap<>(MAX_GROUPS);
+  private final Map<List<String>, Boolean> topicGroupPairs = new BoundedMap<>(MAX_GROUPS);
 
   public EnsuredGroups() {}
 
   public synchronized void add(TopicSpec spec) {
-    spec.groups().forEach(group -> named.put(List.of(spec.topic(), group), true));
+    spec.groups().forEach(group -> topicGroupPairs.put(List.of(spec.topic(), group), true));
   }
 
   public synchronized boolean contains(SubscriptionSpec spec) {
-    return named.containsKey(List.of(spec.topic(), spec.group()));
+    return topicGroupPairs.containsKey(List.of(spec.topic(), spec.group()));
   }
 }

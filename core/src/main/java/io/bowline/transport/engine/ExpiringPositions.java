@@ -16,12 +16,12 @@ public interface ExpiringPositions {
   String logId(String topic);
 
   /** Reads the messages just before the group's position: at most so many of each lane. */
-  BacklogCursor lastAcknowledged(String topic, String group, int most);
+  BacklogCursor browseLastAcknowledged(String topic, String group, int maxPerLane);
 
   /**
    * Moves the group forward to these positions, by lane.
    *
    * @throws io.bowline.transport.TransportException also if the group has members
    */
-  void advance(String topic, String group, Map<Integer, Long> positions);
+  void advanceGroup(String topic, String group, Map<Integer, Long> positions);
 }

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class LazyTransport implements Transport, AtRisk {
   private final BrokerAddress address;
   private final Supplier<Transport> opener;
-  private volatile @Nullable Transport open;
-  private @Nullable CompletableFuture<Transport> attempt;
+  private volatile @Nullable Transport delegate;
+  private @Nullable CompletableFuture<Transport> connectAttempt;
   private boolean closed;
 
   public LazyTransport(BrokerAddress address, Supplier<Transport> opener) {
@@ -38,10 +38,10 @@ public final class LazyTransport implements Transport, AtRisk {
     this.opener = opener;
   }
 
-  private Transport opened() {
-    Transport known = open;
+  private Transport awaitTransport() {
+    Transport known = delegate;
     try {
-      return known != null ? known : attempt().get();
+      return known != null ? known : joinOrStartAttempt().get();
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new TransportException(
@@ -58,22 +58,22 @@ public final class LazyTransport implements Transport, AtRisk {
    * Connects on a thread of its own, so that an interrupt or the closing ends a caller's wait at
    * once.
    */
-  private synchronized CompletableFuture<Transport> attempt() {
+  private synchronized CompletableFuture<Transport> joinOrStartAttempt() {
     if (closed) {
-      throw unavailable();
+      throw unavailableError();
     }
-    if (attempt == null || attempt.isCompletedExceptionally()) {
+    if (connectAttempt == null || connectAttempt.isCompletedExceptionally()) {
       CompletableFuture<Transport> fresh = new CompletableFuture<>();
-      Threads.start("bowline-connect", () -> open(fresh));
-      attempt = fresh;
+      Threads.start("bowline-connect", () -> openTransport(fresh));
+      connectAttempt = fresh;
     }
-    return attempt;
+    return connectAttempt;
   }
 
-  private void open(CompletableFuture<Transport> result) {
+  private void openTransport(CompletableFuture<Transport> result) {
     try {
       Transport fresh = opener.get();
-      if (keep(fresh)) {
+      if (adoptUnlessClosed(fresh)) {
         result.complete(fresh);
       } else {
         fresh.close();
@@ -83,14 +83,14 @@ public final class LazyTransport implements Transport, AtRisk {
     }
   }
 
-  private synchronized boolean keep(Transport fresh) {
+  private synchronized boolean adoptUnlessClosed(Transport fresh) {
     if (!closed) {
-      open = fresh;
+      delegate = fresh;
     }
     return !closed;
   }
 
-  private synchronized TransportException unavailable() {
+  private synchronized TransportException unavailableError() {
     return closed
         ? new TransportException(Verdict.REFUSED, "The connection to " + address + " was closed")
         : new TransportException(Verdict.NOT_STORED, address + " has not been reached yet");
@@ -98,25 +98,25 @@ public final class LazyTransport implements Transport, AtRisk {
 
   @Override
   public int lanes(String topic) {
-    return opened().lanes(topic);
+    return awaitTransport().lanes(topic);
   }
 
   @Override
   public void ping(String topic) {
-    opened().ping(topic);
+    awaitTransport().ping(topic);
   }
 
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
-    Transport known = open;
-    return known == null ? CompletableFuture.failedFuture(unavailable()) : known.send(message);
+    Transport known = delegate;
+    return known == null ? CompletableFuture.failedFuture(unavailableError()) : known.send(message);
   }
 
   @Override
   public void handOver(Outgoing message, SendCallback callback) {
-    Transport known = open;
+    Transport known = delegate;
     if (known == null) {
-      callback.failed(unavailable());
+      callback.failed(unavailableError());
     } else {
       known.handOver(message, callback);
     }
@@ -124,25 +124,25 @@ public final class LazyTransport implements Transport, AtRisk {
 
   @Override
   public boolean keepsPipelinedOrder() {
-    Transport known = open;
+    Transport known = delegate;
     return known != null && known.keepsPipelinedOrder();
   }
 
   @Override
   public boolean keepsStrictOrder() {
-    Transport known = open;
+    Transport known = delegate;
     return known != null && known.keepsStrictOrder();
   }
 
   @Override
   public boolean keepsOrderAfterRefusal() {
-    Transport known = open;
+    Transport known = delegate;
     return known != null && known.keepsOrderAfterRefusal();
   }
 
   @Override
   public void prepareRuns(String topic, int lane) {
-    Transport known = open;
+    Transport known = delegate;
     if (known != null) {
       known.prepareRuns(topic, lane);
     }
@@ -150,7 +150,7 @@ public final class LazyTransport implements Transport, AtRisk {
 
   @Override
   public void prepareWithdrawableSends(String topic, int lanes) {
-    Transport known = open;
+    Transport known = delegate;
     if (known != null) {
       known.prepareWithdrawableSends(topic, lanes);
     }
@@ -158,7 +158,7 @@ public final class LazyTransport implements Transport, AtRisk {
 
   @Override
   public void dropWithdrawnSends() {
-    Transport known = open;
+    Transport known = delegate;
     if (known != null) {
       known.dropWithdrawnSends();
     }
@@ -166,34 +166,36 @@ public final class LazyTransport implements Transport, AtRisk {
 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
-    return opened().subscribe(spec, lanes);
+    return awaitTransport().subscribe(spec, lanes);
   }
 
   /** Producers ask for {@link Growable} on threads that must not wait for the connection. */
   @Override
   public <C> Optional<C> capability(Class<C> type) {
-    return open == null && type == Growable.class ? Optional.empty() : opened().capability(type);
+    return delegate == null && type == Growable.class
+        ? Optional.empty()
+        : awaitTransport().capability(type);
   }
 
   @Override
   public List<String> risks() {
-    return AtRisk.of(open);
+    return AtRisk.of(delegate);
   }
 
   @Override
   public BrokerAdmin admin() {
-    return opened().admin();
+    return awaitTransport().admin();
   }
 
   @Override
   public void close() {
     synchronized (this) {
       closed = true;
-      if (attempt != null) {
-        attempt.completeExceptionally(unavailable());
+      if (connectAttempt != null) {
+        connectAttempt.completeExceptionally(unavailableError());
       }
     }
-    Transport known = open;
+    Transport known = delegate;
     if (known != null) {
       known.close();
     }

@@ -17,11 +17,11 @@ import java.util.Optional;
  * silence or a closed connection there. Sends no secret.
  */
 public final class OtherBroker {
-  private static final int PATIENCE_MILLIS = 1_000;
-  private static final int ENOUGH_BYTES = 8;
+  private static final int TIMEOUT_MILLIS = 1_000;
+  private static final int RESPONSE_PREFIX_BYTES = 8;
 
   /** The start of every AMQP connection. */
-  private static final byte[] AMQP = "AMQP\0\0\u0009\u0001".getBytes(US_ASCII);
+  private static final byte[] AMQP_PROTOCOL_HEADER = "AMQP\0\0\u0009\u0001".getBytes(US_ASCII);
 
   private static final byte AMQP_METHOD = 1;
   private static final byte HTTP2_SETTINGS = 4;
@@ -29,7 +29,7 @@ public final class OtherBroker {
   /** The key of the request ApiVersions, which Kafka answers without a login. */
   private static final short API_VERSIONS = 18;
 
-  private static final int CORRELATION = 0x626f776c;
+  private static final int CORRELATION_ID = 0x626f776c;
 
   private OtherBroker() {}
 
@@ -37,28 +37,28 @@ public final class OtherBroker {
    * What to change, if the first host of this address belongs to another kind of broker. Only that
    * one is asked, and only if it has a port: each silent host would take two seconds more.
    */
-  public static Optional<String> remark(BrokerAddress address) {
+  public static Optional<String> probeForAddressHint(BrokerAddress address) {
     String host = address.hosts(0).get(0);
     int colon = host.lastIndexOf(':');
     int port = Integer.parseInt(host.substring(colon + 1));
     String name = host.substring(0, colon).replace("[", "").replace("]", "");
-    String scheme = port == 0 ? "" : scheme(new InetSocketAddress(name, port));
+    String scheme = port == 0 ? "" : detectScheme(new InetSocketAddress(name, port));
     return scheme.isEmpty() || scheme.equals(Transports.system(address))
         ? Optional.empty()
         : Optional.of(
             "%s is a %s port: use the address %s://%s".formatted(host, scheme, scheme, host));
   }
 
-  private static String scheme(InetSocketAddress at) {
-    ByteBuffer amqp = answer(at, AMQP);
+  private static String detectScheme(InetSocketAddress at) {
+    ByteBuffer amqp = sendProbe(at, AMQP_PROTOCOL_HEADER);
     if (amqp.remaining() > 0 && amqp.get(0) == AMQP_METHOD) {
       return "rabbitmq";
     }
     ByteBuffer question = ByteBuffer.allocate(14);
-    question.putInt(10).putShort(API_VERSIONS).putShort((short) 0).putInt(CORRELATION);
+    question.putInt(10).putShort(API_VERSIONS).putShort((short) 0).putInt(CORRELATION_ID);
     question.putShort((short) -1);
-    ByteBuffer kafka = answer(at, question.array());
-    if (kafka.remaining() == ENOUGH_BYTES && kafka.getInt(4) == CORRELATION) {
+    ByteBuffer kafka = sendProbe(at, question.array());
+    if (kafka.remaining() == RESPONSE_PREFIX_BYTES && kafka.getInt(4) == CORRELATION_ID) {
       return "kafka";
     }
     // To AMQP's eight bytes a RocketMQ proxy says nothing: it waits for more.
@@ -67,11 +67,11 @@ public final class OtherBroker {
   }
 
   /** Sends a request, and returns the first bytes of the response; none if there is no response. */
-  private static ByteBuffer answer(InetSocketAddress at, byte[] question) {
-    ByteBuffer answer = ByteBuffer.allocate(ENOUGH_BYTES);
+  private static ByteBuffer sendProbe(InetSocketAddress at, byte[] question) {
+    ByteBuffer answer = ByteBuffer.allocate(RESPONSE_PREFIX_BYTES);
     try (Socket socket = new Socket()) {
-      socket.setSoTimeout(PATIENCE_MILLIS);
-      socket.connect(at, PATIENCE_MILLIS);
+      socket.setSoTimeout(TIMEOUT_MILLIS);
+      socket.connect(at, TIMEOUT_MILLIS);
       socket.getOutputStream().write(question);
       InputStream in = socket.getInputStream();
       for (int next = in.read(); next >= 0; next = in.read()) {

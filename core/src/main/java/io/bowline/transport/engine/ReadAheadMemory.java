@@ -8,9 +8,9 @@ import io.bowline.transport.BrokerState;
 /** The part of a connection's {@link MemoryBudget} for what subscriptions read ahead of polls. */
 public final class ReadAheadMemory {
   /** The most bytes that one subscription may read ahead: 32 MiB. */
-  public static final long MOST_BYTES = 32L << 20;
+  public static final long MAX_BYTES = 32L << 20;
 
-  private static final int PART_OF_HEAP = 16;
+  private static final int HEAP_DIVISOR = 16;
 
   private final MemoryBudget budget;
 
@@ -19,7 +19,7 @@ public final class ReadAheadMemory {
     budget = events instanceof BrokerState state ? state.memory() : new MemoryBudget();
   }
 
-  public MemoryBudget.Share share() {
-    return budget.cacheShare(MOST_BYTES, PART_OF_HEAP);
+  public MemoryBudget.Share newSubscriptionShare() {
+    return budget.cacheShare(MAX_BYTES, HEAP_DIVISOR);
   }
 }

@@ -24,71 +24,71 @@ import java.util.stream.Stream;
  * on. Confined to the polling thread.
  */
 public final class ReleasingSubscription implements Subscription {
-  private final Subscription member;
-  private final Predicate<Delivery> unsettled;
+  private final Subscription delegate;
+  private final Predicate<Delivery> isUnsettled;
   private final int maxWaiting;
 
   /** The released messages that wait for their redelivery, in the order of their release. */
-  private final List<Waiting> waiting = new ArrayList<>();
+  private final List<Waiting> awaitingRedelivery = new ArrayList<>();
 
   /**
    * For each released delivery, its latest redelivery, which is the only one that can settle it.
    */
-  private final IdentityHashMap<Delivery, Redelivery> successors = new IdentityHashMap<>();
+  private final IdentityHashMap<Delivery, Redelivery> latestRedeliveries = new IdentityHashMap<>();
 
   /** The last attempt of released messages, which the broker does not count. */
-  private final Map<String, Integer> attempts;
+  private final Map<String, Integer> lastAttempts;
 
   /** The lane whose released messages go first. */
-  private int turn;
+  private int nextLane;
 
   private record Waiting(Redelivery delivery, long dueNanos) {}
 
   /**
    * Wraps a subscription.
    *
-   * @param unsettled whether the member could still accept one of its deliveries
+   * @param isUnsettled whether the member could still accept one of its deliveries
    */
   public ReleasingSubscription(
-      Subscription member, Predicate<Delivery> unsettled, SubscriptionSpec spec) {
-    this.member = member;
-    this.unsettled = unsettled;
+      Subscription delegate, Predicate<Delivery> isUnsettled, SubscriptionSpec spec) {
+    this.delegate = delegate;
+    this.isUnsettled = isUnsettled;
     this.maxWaiting = spec.maxUnsettled();
-    this.attempts = new BoundedMap<>(maxWaiting);
+    this.lastAttempts = new BoundedMap<>(maxWaiting);
   }
 
   @Override
   @Deprecated
   public boolean release(Delivery delivery, Duration delay) {
-    Delivery original = original(delivery);
-    if (isSuperseded(delivery) || !unsettled.test(original)) {
+    Delivery original = originalOf(delivery);
+    if (isSuperseded(delivery) || !isUnsettled.test(original)) {
       return false;
     }
     Redelivery next = new Redelivery(original, delivery.attempt() + 1);
-    successors.put(original, next);
-    attempts.put(identity(delivery), delivery.attempt());
-    waiting.add(new Waiting(next, System.nanoTime() + Math.max(0, delay.toNanos())));
+    latestRedeliveries.put(original, next);
+    lastAttempts.put(identityOf(delivery), delivery.attempt());
+    awaitingRedelivery.add(new Waiting(next, System.nanoTime() + Math.max(0, delay.toNanos())));
     return true;
   }
 
-  private boolean isUnused() {
-    return successors.isEmpty() && attempts.isEmpty();
+  private boolean hasNoReleasedMessages() {
+    return latestRedeliveries.isEmpty() && lastAttempts.isEmpty();
   }
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
-    if (isUnused()) {
-      return member.poll(max, timeout);
+    if (hasNoReleasedMessages()) {
+      return delegate.poll(max, timeout);
     }
     List<Delivery> polled = poll(max, lane -> max, timeout);
     // Only this kind of poll promises that the settlements have reached the broker.
-    return polled.isEmpty() ? member.poll(0, Duration.ZERO) : polled;
+    return polled.isEmpty() ? delegate.poll(0, Duration.ZERO) : polled;
   }
 
   @Override
   public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
-    if (isUnused() || max == 0) {
-      return member.poll(max, room, timeout);
+    if (hasNoReleasedMessages() || max == 0) {
+      return delegate.poll(max, room, timeout);
     }
     long end = System.nanoTime() + timeout.toNanos();
     List<Delivery> polled;
@@ -105,14 +105,14 @@ public final class ReleasingSubscription implements Subscription {
     long wait = end - now;
     List<Delivery> due = new ArrayList<>();
     Map<Integer, Integer> used = new HashMap<>();
-    for (Waiting one : inTurn()) {
+    for (Waiting one : waitingInRoundRobinOrder()) {
       int lane = one.delivery.lane();
       if (due.size() < max && used.getOrDefault(lane, 0) < room.applyAsInt(lane)) {
         wait = Math.min(wait, one.dueNanos - now);
         if (one.dueNanos - now <= 0) {
           due.add(one.delivery);
           used.merge(lane, 1, Integer::sum);
-          turn = lane + 1;
+          nextLane = lane + 1;
         }
       }
     }
@@ -122,38 +122,42 @@ public final class ReleasingSubscription implements Subscription {
             full.contains(lane)
                 ? 0
                 : Math.max(0, room.applyAsInt(lane) - used.getOrDefault(lane, 0));
-    List<Delivery> fresh = member.poll(max - due.size(), left, Duration.ofNanos(Math.max(0, wait)));
+    List<Delivery> fresh =
+        delegate.poll(max - due.size(), left, Duration.ofNanos(Math.max(0, wait)));
 
     // The poll of the wrapped subscription may have given up lanes.
-    successors.keySet().removeIf(unsettled.negate());
+    latestRedeliveries.keySet().removeIf(isUnsettled.negate());
     Set<Delivery> taken = Set.copyOf(due);
-    waiting.removeIf(
-        one -> taken.contains(one.delivery) || !successors.containsKey(one.delivery.original()));
-    due.removeIf(delivery -> !successors.containsKey(original(delivery)));
-    return Stream.concat(due.stream(), fresh.stream()).map(this::counted).toList();
+    awaitingRedelivery.removeIf(
+        one ->
+            taken.contains(one.delivery)
+                || !latestRedeliveries.containsKey(one.delivery.original()));
+    due.removeIf(delivery -> !latestRedeliveries.containsKey(originalOf(delivery)));
+    return Stream.concat(due.stream(), fresh.stream()).map(this::countAttempt).toList();
   }
 
-  private List<Waiting> inTurn() {
-    return waiting.stream()
-        .sorted(Comparator.comparingLong(one -> Integer.toUnsignedLong(one.delivery.lane() - turn)))
+  private List<Waiting> waitingInRoundRobinOrder() {
+    return awaitingRedelivery.stream()
+        .sorted(
+            Comparator.comparingLong(one -> Integer.toUnsignedLong(one.delivery.lane() - nextLane)))
         .toList();
   }
 
   /** At the bound, a lane with its share of the waiting messages gets no new ones. */
   private Set<Integer> fullLanes() {
-    if (waiting.size() < maxWaiting) {
+    if (awaitingRedelivery.size() < maxWaiting) {
       return Set.of();
     }
-    int share = maxWaiting / Math.max(1, Capabilities.lanePausing(member).laneCount());
+    int share = maxWaiting / Math.max(1, Capabilities.lanePausing(delegate).laneCount());
     Map<Integer, Integer> counts = new HashMap<>();
-    waiting.forEach(one -> counts.merge(one.delivery.lane(), 1, Integer::sum));
+    awaitingRedelivery.forEach(one -> counts.merge(one.delivery.lane(), 1, Integer::sum));
     counts.values().removeIf(count -> count < share);
     return counts.keySet();
   }
 
   /** Keeps the attempt number from falling when the broker itself delivers a message again. */
-  private Delivery counted(Delivery delivery) {
-    Integer before = attempts.get(identity(delivery));
+  private Delivery countAttempt(Delivery delivery) {
+    Integer before = lastAttempts.get(identityOf(delivery));
     if (before == null) {
       return delivery;
     }
@@ -161,62 +165,62 @@ public final class ReleasingSubscription implements Subscription {
         delivery instanceof Redelivery || before < delivery.attempt()
             ? delivery
             : new Redelivery(delivery, before + 1);
-    attempts.put(identity(delivery), counted.attempt());
+    lastAttempts.put(identityOf(delivery), counted.attempt());
     return counted;
   }
 
   @Override
   public boolean accept(Delivery delivery) {
-    return forget(delivery) && member.accept(original(delivery));
+    return forgetUnlessSuperseded(delivery) && delegate.accept(originalOf(delivery));
   }
 
   /** Drops what is kept of a delivery that is being settled; false if its release settled it. */
-  private boolean forget(Delivery delivery) {
-    if (isUnused()) {
+  private boolean forgetUnlessSuperseded(Delivery delivery) {
+    if (hasNoReleasedMessages()) {
       return true;
     }
     if (isSuperseded(delivery)) {
       return false;
     }
-    if (unsettled.test(original(delivery))) {
-      attempts.remove(identity(delivery));
-      successors.remove(original(delivery));
+    if (isUnsettled.test(originalOf(delivery))) {
+      lastAttempts.remove(identityOf(delivery));
+      latestRedeliveries.remove(originalOf(delivery));
     }
     return true;
   }
 
   private boolean isSuperseded(Delivery delivery) {
-    Redelivery latest = successors.get(original(delivery));
+    Redelivery latest = latestRedeliveries.get(originalOf(delivery));
     return latest != null && !latest.equals(delivery);
   }
 
-  private static Delivery original(Delivery delivery) {
+  private static Delivery originalOf(Delivery delivery) {
     return delivery instanceof Redelivery again ? again.original() : delivery;
   }
 
-  private static String identity(Delivery delivery) {
+  private static String identityOf(Delivery delivery) {
     return delivery.lane() + "/" + delivery.nativeId();
   }
 
   @Override
   public Optional<String> readFailure() {
-    return member.readFailure();
+    return delegate.readFailure();
   }
 
   @Override
   public boolean holdsLanesAlone() {
-    return member.holdsLanesAlone();
+    return delegate.holdsLanesAlone();
   }
 
   @Override
   public <C> Optional<C> capability(Class<C> type) {
-    return member.capability(type);
+    return delegate.capability(type);
   }
 
   @Override
   public void close() {
-    member.close();
-    waiting.clear();
-    successors.clear();
+    delegate.close();
+    awaitingRedelivery.clear();
+    latestRedeliveries.clear();
   }
 }

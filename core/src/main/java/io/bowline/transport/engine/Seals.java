@@ -34,9 +34,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class Seals {
-  private static final String SEAL = "2;seal=";
-  private static final String FENCE = "2;fence=";
-  private static final Pattern FINAL =
+  private static final String SEAL_PREFIX = "2;seal=";
+  private static final String FENCE_PREFIX = "2;fence=";
+  private static final Pattern FINAL_SEAL_PATTERN =
       Pattern.compile("2;seal=[^;]*;final=([1-9][0-9]{0,8})(;.*)?");
   private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
   private static final byte[] NO_BODY = {};
@@ -57,12 +57,12 @@ public final class Seals {
 
   /** Whether the value of a watermark header is that of a seal or a fence. */
   public static boolean isSealOrFence(String watermark) {
-    return watermark.startsWith(SEAL) || watermark.startsWith(FENCE);
+    return watermark.startsWith(SEAL_PREFIX) || watermark.startsWith(FENCE_PREFIX);
   }
 
   /** The number of lanes after a growth, if the value is that of its final seal. */
-  public static OptionalInt finalLanes(String watermark) {
-    Matcher fields = FINAL.matcher(watermark);
+  public static OptionalInt parseFinalLaneCount(String watermark) {
+    Matcher fields = FINAL_SEAL_PATTERN.matcher(watermark);
     return fields.matches()
         ? OptionalInt.of(Integer.parseInt(fields.group(1)))
         : OptionalInt.empty();
@@ -71,57 +71,61 @@ public final class Seals {
   /**
    * Makes the new lanes wait for everything that is stored in their parents now.
    *
-   * @param earlier the numbers of lanes by which keys may have been sent, each a divisor of {@code
-   *     lanes}
+   * @param earlierLaneCounts the numbers of lanes by which keys may have been sent, each a divisor
+   *     of {@code lanes}
    * @throws TransportException if not all of it is confirmed in time
    */
-  public void write(String topic, Set<Integer> earlier, int lanes, Duration longest) {
-    write(topic, earlier, lanes, "", longest);
+  public void write(String topic, Set<Integer> earlierLaneCounts, int lanes, Duration timeout) {
+    writeSealsAndFences(topic, earlierLaneCounts, lanes, "", timeout);
   }
 
   /** Writes the seals after which no producer should use the old lanes of a key. */
-  public void writeFinal(String topic, Growth growth, Duration longest) {
-    write(topic, Set.of(growth.from()), growth.to(), ";final=" + growth.to(), longest);
+  public void writeFinal(String topic, Growth growth, Duration timeout) {
+    writeSealsAndFences(
+        topic, Set.of(growth.from()), growth.to(), ";final=" + growth.to(), timeout);
   }
 
-  private void write(String topic, Set<Integer> earlier, int lanes, String mark, Duration longest) {
-    Instant end = clock.instant().plus(longest);
+  private void writeSealsAndFences(
+      String topic, Set<Integer> earlier, int lanes, String mark, Duration timeout) {
+    Instant end = clock.instant().plus(timeout);
     String id = Long.toHexString(machine.random().nextLong());
     List<Outgoing> seals = new ArrayList<>();
     for (int lane = 0; lane < Collections.max(earlier); lane++) {
-      seals.add(record(id + "-s" + lane, topic, lane, SEAL + id + mark));
+      seals.add(newControlRecord(id + "-s" + lane, topic, lane, SEAL_PREFIX + id + mark));
     }
-    Receipt[] sealed = confirmed(seals, end);
+    Receipt[] sealed = sendAndAwaitConfirms(seals, end);
     List<Outgoing> fences = new ArrayList<>();
     for (int count : earlier) {
       for (int lane = count; lane < lanes; lane++) {
         String at = ";l=" + (lane % count) + ";at=" + sealed[lane % count].position();
-        fences.add(record(id + "-f" + fences.size(), topic, lane, FENCE + id + at));
+        fences.add(
+            newControlRecord(id + "-f" + fences.size(), topic, lane, FENCE_PREFIX + id + at));
       }
     }
-    confirmed(fences, end);
+    sendAndAwaitConfirms(fences, end);
   }
 
-  private static Outgoing record(String id, String topic, int lane, String value) {
+  private static Outgoing newControlRecord(String id, String topic, int lane, String value) {
     return new Outgoing(id, topic, lane, null, Map.of(Watermark.HEADER, value), NO_BODY, NULL_BODY);
   }
 
-  private Receipt[] confirmed(List<Outgoing> records, Instant end) {
+  private Receipt[] sendAndAwaitConfirms(List<Outgoing> records, Instant end) {
     List<CompletableFuture<Receipt>> sent = new ArrayList<>();
     for (Outgoing record : records) {
       if (!clock.instant().isBefore(end)) { // a client may block for a lane that it does not know
-        throw notConfirmed(record, "no time was left for it", null);
+        throw notConfirmedError(record, "no time was left for it", null);
       }
       sent.add(broker.send(record));
     }
     Receipt[] receipts = new Receipt[records.size()];
     for (int i = 0; i < receipts.length; i++) {
-      receipts[i] = confirmed(records.get(i), sent.get(i), end);
+      receipts[i] = awaitConfirmWithRetries(records.get(i), sent.get(i), end);
     }
     return receipts;
   }
 
-  private Receipt confirmed(Outgoing record, CompletableFuture<Receipt> first, Instant end) {
+  private Receipt awaitConfirmWithRetries(
+      Outgoing record, CompletableFuture<Receipt> first, Instant end) {
     try {
       for (CompletableFuture<Receipt> sent = first; ; sent = broker.send(record)) {
         try {
@@ -137,14 +141,15 @@ public final class Seals {
         }
       }
     } catch (TimeoutException late) {
-      throw notConfirmed(record, "it was not confirmed in time. Check the lane's leader", late);
+      throw notConfirmedError(
+          record, "it was not confirmed in time. Check the lane's leader", late);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw notConfirmed(record, "the thread was interrupted", interrupted);
+      throw notConfirmedError(record, "the thread was interrupted", interrupted);
     }
   }
 
-  private static TransportException notConfirmed(
+  private static TransportException notConfirmedError(
       Outgoing record, String why, @Nullable Exception cause) {
     return new TransportException(
         Verdict.UNKNOWN,

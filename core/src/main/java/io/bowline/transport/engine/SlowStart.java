@@ -24,12 +24,12 @@ public final class SlowStart {
   private static final Logger log = LoggerFactory.getLogger(SlowStart.class);
 
   /** The most attempts, so the first connection takes at most that many timeouts. */
-  private static final int ATTEMPTS = 3;
+  private static final int MAX_ATTEMPTS = 3;
 
   /** A JVM is still starting if it loads this many classes late in an attempt. */
-  private static final int MANY_CLASSES = 50;
+  private static final int STILL_STARTING_CLASS_COUNT = 50;
 
-  private final Set<String> started = ConcurrentHashMap.newKeySet();
+  private final Set<String> attemptedSchemes = ConcurrentHashMap.newKeySet();
   private final Function<Duration, CompletableFuture<Long>> classesLoadedAfter;
 
   /** Creates an instance that watches the class loading of this JVM. */
@@ -57,7 +57,7 @@ public final class SlowStart {
    * @param timeout how long an attempt waits for the broker
    */
   public <T> T connect(String scheme, Duration timeout, Supplier<T> attempt) {
-    int most = started.add(scheme) ? ATTEMPTS : 1;
+    int most = attemptedSchemes.add(scheme) ? MAX_ATTEMPTS : 1;
     for (int tried = 1; tried < most; tried++) {
       var atHalf = classesLoadedAfter.apply(timeout.dividedBy(2));
       var nearEnd = classesLoadedAfter.apply(timeout.minus(timeout.dividedBy(10)));
@@ -66,7 +66,8 @@ public final class SlowStart {
       } catch (TransportException failure) {
         boolean starting =
             atHalf
-                .thenCombine(nearEnd, (before, after) -> after - before >= MANY_CLASSES)
+                .thenCombine(
+                    nearEnd, (before, after) -> after - before >= STILL_STARTING_CLASS_COUNT)
                 .exceptionally(unknown -> false)
                 .getNow(false);
         if (!starting
@@ -77,7 +78,7 @@ public final class SlowStart {
         log.info(
             "This JVM was still starting when the connect timeout of {} ended, so connecting is"
                 + " tried again",
-            Durations.words(timeout));
+            Durations.format(timeout));
       } finally {
         atHalf.cancel(false);
         nearEnd.cancel(false);

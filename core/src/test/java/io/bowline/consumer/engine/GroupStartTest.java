@@ -28,7 +28,7 @@ class GroupStartTest {
                 new Class<?>[] {Transport.class},
                 (proxy, capability, arguments) -> Optional.of(starting));
     new GroupStart(Optional.of(time))
-        .apply(transport, new SubscriptionSpec("orders", "billing", 1), null, NOW);
+        .storeInitialPositions(transport, new SubscriptionSpec("orders", "billing", 1), null, NOW);
   }
 
   @Test

@@ -49,7 +49,7 @@ class KeyQueueRunnerTest {
 
   private KeyQueueRunner worker(HandlerThreads threads) {
     FailurePolicy handling = new FailurePolicy(Retry.attempts(3), FailureClasses.DEFAULT, false);
-    Gate gate = new Gate("test", null, null, null, System::nanoTime, threads::after);
+    Gate gate = new Gate("test", null, null, null, System::nanoTime, threads::runAfter);
     HealthMonitor monitor =
         new HealthMonitor("test", Long.MAX_VALUE, 0, 4, System::nanoTime, gate, List::of);
     CallHooks watch =
@@ -60,7 +60,7 @@ class KeyQueueRunnerTest {
             null,
             null,
             new EarlierDeliveries());
-    HandlerCall handler = HandlerCall.blocking(message -> {});
+    HandlerCall handler = HandlerCall.ofBlockingHandler(message -> {});
     QueueSteps steps = QueueSteps.of(handler, 4, threads);
     FailureRules rules = new FailureRules(handling, null, null, null, new Random(1));
     FailureHandler failures =
@@ -96,11 +96,11 @@ class KeyQueueRunnerTest {
     KeyQueueRunner worker = worker(threads);
     InFlightMessage first = work("k", sink);
     InFlightMessage second = work("k", sink);
-    worker.add(List.of(first, second), 2);
+    worker.addArrivedMessages(List.of(first, second), 2);
     Await.until("both are finished", () -> finished.size() == 2);
     assertEquals(List.of(first, second), finished);
     assertEquals(List.of(first, first, first, second), handled);
-    Await.until("nothing is at work", () -> lane.running() == 0);
+    Await.until("nothing is at work", () -> lane.runningCount() == 0);
     threads.stop();
   }
 
@@ -128,7 +128,7 @@ class KeyQueueRunnerTest {
     ThreadFactory kind = task -> new Unstartable(task, refusals);
     HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 4, kind);
     KeyQueueRunner worker = worker(threads);
-    worker.add(List.of(work("a", finished::add), work("b", finished::add)), 2);
+    worker.addArrivedMessages(List.of(work("a", finished::add), work("b", finished::add)), 2);
     Await.until("both are finished", () -> finished.size() == 2);
     threads.stop();
   }
@@ -143,8 +143,8 @@ class KeyQueueRunnerTest {
           threads.stop();
           throw new OutOfMemoryError("made by the test");
         };
-    worker.add(List.of(work("k", sink)), 2);
-    Await.until("the lane is left", () -> handled.size() == 1 && lane.running() == 0);
+    worker.addArrivedMessages(List.of(work("k", sink)), 2);
+    Await.until("the lane is left", () -> handled.size() == 1 && lane.runningCount() == 0);
     assertEquals(1, handled.size());
   }
 
@@ -160,7 +160,7 @@ class KeyQueueRunnerTest {
         };
     List<InFlightMessage> works =
         IntStream.range(0, 16).mapToObj(i -> work("k" + i, sink)).toList();
-    worker(threads).add(works, works.size());
+    worker(threads).addArrivedMessages(works, works.size());
     Await.until("all are finished", () -> finished.size() == 16);
     threads.stop();
   }
@@ -191,7 +191,7 @@ class KeyQueueRunnerTest {
     List<InFlightMessage> works = new ArrayList<>();
     works.add(work("hung", hangs));
     IntStream.range(0, 50).forEach(i -> works.add(work("k" + i, finished::add)));
-    worker(threads).add(works, works.size());
+    worker(threads).addArrivedMessages(works, works.size());
     Await.until("all others are finished", () -> finished.size() == 50);
     // An earlier interrupt would reach the handler, after which the runner clears it.
     Await.until("the first one hangs", () -> hanging.getCount() == 0);

@@ -9,20 +9,20 @@ final class PollWaitTest {
   @Test
   void theWaitIsShortOnlyWhileHandlersRun() {
     PollWait wait = new PollWait(false);
-    assertEquals(PollWait.IDLE, wait.next(0));
-    wait.delivered();
-    assertEquals(PollWait.BUSY, wait.next(1));
+    assertEquals(PollWait.IDLE_WAIT, wait.nextWait(0));
+    wait.onDeliveries();
+    assertEquals(PollWait.BUSY_WAIT, wait.nextWait(1));
   }
 
   @Test
   void aBrokerThatWaitsForSettlementsHearsOfQuickHandlersSoonAndOfSlowOnesLater() {
     PollWait wait = new PollWait(true);
-    wait.delivered();
+    wait.onDeliveries();
     for (int i = 0; i < PollWait.EAGER_POLLS; i++) {
-      assertEquals(PollWait.EAGER, wait.next(1));
+      assertEquals(PollWait.EAGER_WAIT, wait.nextWait(1));
     }
-    assertEquals(PollWait.BUSY, wait.next(1));
-    wait.delivered();
-    assertEquals(PollWait.EAGER, wait.next(1));
+    assertEquals(PollWait.BUSY_WAIT, wait.nextWait(1));
+    wait.onDeliveries();
+    assertEquals(PollWait.EAGER_WAIT, wait.nextWait(1));
   }
 }

@@ -37,7 +37,7 @@ class PossibleTagsTest {
             return new RawMessage(Optional.empty(), List.of(), true, properties);
           }
         };
-    return PossibleTags.pass(
+    return PossibleTags.anyPasses(
         TagFilter.of(List.of("paid")), Received.of(source, null, headers, new byte[0]));
   }
 

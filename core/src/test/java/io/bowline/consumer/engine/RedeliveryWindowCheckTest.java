@@ -35,23 +35,24 @@ class RedeliveryWindowCheckTest {
   @Test
   void itIsTheWaitAtTheBrokerAndTheTriesOfTheOneBefore() {
     RedeliveryWindowCheck rule = new RedeliveryWindowCheck(FIVE, ofMinutes(1), WEEK, false);
-    assertEquals(ofDays(7).plusMinutes(5).plusSeconds(1 + 2 + 4 + 4), rule.longest());
+    assertEquals(ofDays(7).plusMinutes(5).plusSeconds(1 + 2 + 4 + 4), rule.maxRedeliveryDelay());
   }
 
   @Test
   void copiesAddTheTimeInWhichTheyAreReplayed() {
     RedeliveryWindowCheck rule = new RedeliveryWindowCheck(FIVE, ofMinutes(1), WEEK, true);
-    assertEquals(ofDays(10).plusMinutes(5).plusSeconds(11), rule.longest());
+    assertEquals(ofDays(10).plusMinutes(5).plusSeconds(11), rule.maxRedeliveryDelay());
   }
 
   @Test
   void aRetentionThatWasReadCountsIfItIsLonger() {
-    assertEquals(WEEK, WEEK.kept(Optional.of(ofDays(3))));
-    assertEquals(WEEK, WEEK.kept(Optional.empty()));
+    assertEquals(WEEK, WEEK.extendedToRetention(Optional.of(ofDays(3))));
+    assertEquals(WEEK, WEEK.extendedToRetention(Optional.empty()));
     RedeliveryWindowCheck rule =
-        new RedeliveryWindowCheck(FIVE, ofMinutes(1), WEEK.kept(Optional.of(ofDays(14))), true);
-    assertEquals(ofDays(17).plusMinutes(5).plusSeconds(11), rule.longest());
-    String said = rule.refusal(memory(ofDays(11))).orElseThrow();
+        new RedeliveryWindowCheck(
+            FIVE, ofMinutes(1), WEEK.extendedToRetention(Optional.of(ofDays(14))), true);
+    assertEquals(ofDays(17).plusMinutes(5).plusSeconds(11), rule.maxRedeliveryDelay());
+    String said = rule.findRefusalReason(memory(ofDays(11))).orElseThrow();
     assertTrue(said.contains("14 d from the broker (the topic's retention, as audited)"), said);
   }
 
@@ -59,21 +60,21 @@ class RedeliveryWindowCheckTest {
   void chanceShortensNoWait() {
     RedeliveryWindowCheck rule =
         new RedeliveryWindowCheck(FIVE.jitter(1), ofMinutes(1), WEEK, false);
-    assertEquals(ofDays(7).plusMinutes(5).plusSeconds(11), rule.longest());
+    assertEquals(ofDays(7).plusMinutes(5).plusSeconds(11), rule.maxRedeliveryDelay());
   }
 
   @Test
   void ofTriesWithoutLimitOneCounts() {
     RedeliveryWindowCheck rule =
         new RedeliveryWindowCheck(Retry.forever(), ofMinutes(1), WEEK, false);
-    assertEquals(ofDays(7).plusMinutes(1), rule.longest());
+    assertEquals(ofDays(7).plusMinutes(1), rule.maxRedeliveryDelay());
   }
 
   @Test
   void oneTryHasNoWait() {
     RedeliveryWindowCheck rule =
         new RedeliveryWindowCheck(Retry.attempts(1), ofMinutes(1), WEEK, false);
-    assertEquals(ofDays(7).plusMinutes(1), rule.longest());
+    assertEquals(ofDays(7).plusMinutes(1), rule.maxRedeliveryDelay());
   }
 
   @Test
@@ -82,14 +83,14 @@ class RedeliveryWindowCheckTest {
     Retry most = Retry.attempts(Integer.MAX_VALUE - 1).backoff(ofSeconds(1), forEver);
     RedeliveryWindowCheck rule =
         new RedeliveryWindowCheck(most, forEver, new RedeliveryWindow(forEver, forEver), true);
-    assertTrue(rule.longest().compareTo(ofDays(36_500)) > 0);
-    assertEquals(Optional.empty(), rule.refusal(memory(forEver)));
+    assertTrue(rule.maxRedeliveryDelay().compareTo(ofDays(36_500)) > 0);
+    assertEquals(Optional.empty(), rule.findRefusalReason(memory(forEver)));
   }
 
   @Test
   void aMemoryThatLastsAsLongWillDo() {
     RedeliveryWindowCheck rule = new RedeliveryWindowCheck(FIVE, ofMinutes(1), WEEK, true);
-    assertEquals(Optional.empty(), rule.refusal(memory(rule.longest())));
+    assertEquals(Optional.empty(), rule.findRefusalReason(memory(rule.maxRedeliveryDelay())));
   }
 
   @Test
@@ -102,14 +103,15 @@ class RedeliveryWindowCheckTest {
             + " an earlier message of the key (5 x 1 min stuckAfter, and 11 s of back-offs)."
             + " Increase the time that it remembers, or set redeliveredFor and replayedFor to your"
             + " values",
-        rule.refusal(memory(ofDays(1).plusHours(12).plusMillis(500))).orElseThrow());
+        rule.findRefusalReason(memory(ofDays(1).plusHours(12).plusMillis(500))).orElseThrow());
   }
 
   @Test
   void theRefusalOmitsReplaysAndCountsOneOfUnlimitedAttempts() {
     RedeliveryWindowCheck rule =
         new RedeliveryWindowCheck(Retry.forever(), ofMinutes(1), WEEK, false);
-    String why = rule.refusal(memory(rule.longest().minusNanos(1))).orElseThrow();
+    String why =
+        rule.findRefusalReason(memory(rule.maxRedeliveryDelay().minusNanos(1))).orElseThrow();
     assertTrue(
         why.contains(
             "twice: 7 d from the broker (redeliveredFor) + 1 min behind an earlier message of the"

@@ -45,8 +45,8 @@ class StoreWatchTest {
     }
 
     @Override
-    public boolean explains(Standstill standstill) {
-      return !standstill.handling();
+    public boolean canExplain(Standstill standstill) {
+      return !standstill.handlerRunning();
     }
   }
 
@@ -70,18 +70,18 @@ class StoreWatchTest {
     clock.advance(Duration.ofHours(1));
     watch.add(new Database());
     watch.add(store);
-    watch.moved();
+    watch.recordProgress();
   }
 
   private void standStill(int seconds) {
     for (int i = 0; i < seconds; i++) {
       clock.advance(Duration.ofSeconds(1));
-      watch.probe();
+      watch.startDueProbes();
     }
   }
 
   private boolean isLost() {
-    return watch.lost(() -> IDLE).isPresent();
+    return watch.findLostStore(() -> IDLE).isPresent();
   }
 
   @Test
@@ -89,7 +89,7 @@ class StoreWatchTest {
     store.cutOff = true;
     for (int i = 0; i < 10; i++) {
       standStill(4);
-      watch.moved();
+      watch.recordProgress();
     }
 
     assertEquals(0, store.probes);
@@ -101,7 +101,7 @@ class StoreWatchTest {
     standStill(60);
 
     assertEquals(12, store.probes);
-    assertFalse(isLost() || watch.isSilent(store));
+    assertFalse(isLost() || watch.hasUnansweredProbe(store));
   }
 
   @Test
@@ -109,31 +109,32 @@ class StoreWatchTest {
     standStill(59);
     store.cutOff = true;
     standStill(20);
-    assertTrue(watch.isSilent(store));
+    assertTrue(watch.hasUnansweredProbe(store));
     assertFalse(isLost() || watch.isLost(store));
 
     standStill(6);
     assertTrue(isLost() && watch.isLost(store));
-    assertEquals(Optional.empty(), watch.lost(() -> new Standstill(true, false, lane -> false)));
+    assertEquals(
+        Optional.empty(), watch.findLostStore(() -> new Standstill(true, false, lane -> false)));
 
-    watch.moved();
+    watch.recordProgress();
     standStill(24);
     assertFalse(isLost());
   }
 
   @Test
   void aMemberWaitsUntilALaterProbeIsAnswered() {
-    watch.await(store);
-    assertTrue(watch.waits());
+    watch.startWaitingFor(store);
+    assertTrue(watch.checkStillWaiting());
     store.cutOff = true;
     standStill(60);
-    assertTrue(watch.waits());
-    assertTrue(watch.reason().orElseThrow().contains("cannot use its database"));
+    assertTrue(watch.checkStillWaiting());
+    assertTrue(watch.healthReason().orElseThrow().contains("cannot use its database"));
 
     store.cutOff = false;
     standStill(1);
 
-    assertFalse(watch.waits());
-    assertEquals(Optional.empty(), watch.reason());
+    assertFalse(watch.checkStillWaiting());
+    assertEquals(Optional.empty(), watch.healthReason());
   }
 }

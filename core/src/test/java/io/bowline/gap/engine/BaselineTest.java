@@ -18,7 +18,7 @@ class BaselineTest {
   private long now = 1_000_000;
 
   private ArrivalKind arrives(Received message) {
-    return detector.arrived(0, message, false, now);
+    return detector.onMessageArrived(0, message, false, now);
   }
 
   private void arrive(long... numbers) {
@@ -29,13 +29,13 @@ class BaselineTest {
 
   private void arriveAgain(long... numbers) {
     for (long number : numbers) {
-      detector.arrived(0, USUAL.at(number), true, now);
+      detector.onMessageArrived(0, USUAL.at(number), true, now);
     }
   }
 
   private List<String> afterGrace() {
     now += GRACE.toMillis();
-    return detector.due(now).stream().map(gap -> gap.from() + "-" + gap.to()).toList();
+    return detector.takeDueGaps(now).stream().map(gap -> gap.from() + "-" + gap.to()).toList();
   }
 
   @Test
@@ -110,7 +110,7 @@ class BaselineTest {
     ChainState other =
         new ChainState(
             "kept", 1, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
-    detector.restore(0, List.of(other), now);
+    detector.restoreLane(0, List.of(other), now);
     arrive(1, 3);
     assertEquals(List.of("2-2"), afterGrace());
   }
@@ -122,13 +122,13 @@ class BaselineTest {
     }
     arrive(97);
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 7, 0);
-    assertEquals(List.of(new GapNews.Unchecked(chain, 90, 97, 2)), detector.news(now));
+    assertEquals(List.of(new GapNews.Unchecked(chain, 90, 97, 2)), detector.takeNews(now));
   }
 
   @Test
   void redeliveriesAreCheckedIfTheirFirstReceiverUsedTheStore() {
-    detector.restore(0, List.of(), now);
-    detector.ownerSavedToo(0);
+    detector.restoreLane(0, List.of(), now);
+    detector.markSavedByPreviousOwner(0);
     arriveAgain(2, 3, 4, 6, 7);
     assertEquals(List.of("5-5"), afterGrace());
   }

@@ -39,7 +39,7 @@ class CompletedTest {
   void explainedNumberAdvancesThePrefixAndIsNotCompleted() {
     add(1, 4);
     explained.add(2, 3);
-    completed.advance(explained);
+    completed.advanceWatermark(explained);
     assertEquals(4, completed.watermark());
     assertFalse(completed.contains(2, explained));
     assertTrue(completed.contains(4, explained));
@@ -47,7 +47,7 @@ class CompletedTest {
 
   @Test
   void numberTooFarAheadLeavesHolesThatAreFilledLater() {
-    add(1, 3, 5 + Completed.WINDOW);
+    add(1, 3, 5 + Completed.WINDOW_BITS);
     assertEquals(5, completed.watermark());
     assertEquals(List.of(new Range(2, 2), new Range(4, 5)), completed.holes().ranges());
     assertFalse(completed.contains(4, explained));
@@ -55,7 +55,7 @@ class CompletedTest {
     assertTrue(completed.contains(4, explained));
     add(1_000_000_000_000L);
     assertFalse(completed.contains(999_999_999_999L, explained));
-    assertTrue(completed.contains(5 + Completed.WINDOW, explained));
+    assertTrue(completed.contains(5 + Completed.WINDOW_BITS, explained));
   }
 
   @RepeatedTest(20)

@@ -39,12 +39,12 @@ class GapDetectorTest {
               List.of(),
               List.of(),
               ChainState.Counts.NONE);
-      detector.restore(lane, List.of(other), now);
+      detector.restoreLane(lane, List.of(other), now);
     }
   }
 
   private ArrivalKind arrives(Received message) {
-    return detector.arrived(message.origin().lane(), message, false, now);
+    return detector.onMessageArrived(message.origin().lane(), message, false, now);
   }
 
   private void arrive(long... numbers) {
@@ -54,7 +54,7 @@ class GapDetectorTest {
   }
 
   private List<String> reported() {
-    return detector.due(now).stream()
+    return detector.takeDueGaps(now).stream()
         .map(gap -> gap.state() + " " + gap.from() + "-" + gap.to() + gap.keys())
         .toList();
   }
@@ -69,13 +69,13 @@ class GapDetectorTest {
     arrive(1, 2, 5);
     long seen = now;
     now += GRACE.toMillis() - 1;
-    assertEquals(List.of(), detector.due(now));
+    assertEquals(List.of(), detector.takeDueGaps(now));
     now++;
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 7, 0);
     Gap gap = new Gap(chain, 3, 4, List.of(), Instant.ofEpochMilli(seen), State.GAP);
-    assertEquals(List.of(gap), detector.due(now));
-    assertEquals(List.of(), detector.due(now));
-    assertEquals(List.of(gap), detector.open());
+    assertEquals(List.of(gap), detector.takeDueGaps(now));
+    assertEquals(List.of(), detector.takeDueGaps(now));
+    assertEquals(List.of(gap), detector.openGaps());
   }
 
   @Test
@@ -83,7 +83,7 @@ class GapDetectorTest {
     arrive(1, 2, 4);
     assertEquals(ArrivalKind.LATE, arrives(USUAL.at(3)));
     assertEquals(List.of(), afterGrace());
-    assertEquals(List.of(), detector.open());
+    assertEquals(List.of(), detector.openGaps());
   }
 
   @Test
@@ -92,7 +92,7 @@ class GapDetectorTest {
     arrives(USUAL.open(5, 2)); // 3 and 4 had no outcome
     now += Duration.ofDays(3).toMillis();
     assertEquals(List.of(), reported());
-    assertEquals(State.SUSPECT, detector.open().get(0).state());
+    assertEquals(State.SUSPECT, detector.openGaps().get(0).state());
     arrives(USUAL.open(6, 2)); // 3 was confirmed meanwhile
     assertEquals(List.of(), reported());
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
@@ -117,7 +117,7 @@ class GapDetectorTest {
     arrives(USUAL.open(6, 0, new Range(3, 5)));
     assertEquals(List.of(), afterGrace());
     assertEquals(ArrivalKind.LATE, arrives(USUAL.at(4)));
-    detector.completed(0, USUAL.at(4), false);
+    detector.markCompleted(0, USUAL.at(4), false);
     assertEquals(ArrivalKind.DUPLICATE, arrives(USUAL.at(4)));
   }
 
@@ -127,7 +127,7 @@ class GapDetectorTest {
     assertEquals(List.of("GAP 3-4[]"), afterGrace());
     arrives(USUAL.open(6, 0, new Range(3, 3)));
     assertEquals(List.of("VOIDED 3-3[]"), reported());
-    assertEquals(4, detector.open().get(0).from());
+    assertEquals(4, detector.openGaps().get(0).from());
   }
 
   @Test
@@ -136,19 +136,19 @@ class GapDetectorTest {
     assertEquals(List.of("GAP 3-5[]"), afterGrace());
     assertEquals(ArrivalKind.LATE, arrives(USUAL.at(4)));
     assertEquals(List.of("FILLED 4-4[]"), reported());
-    assertEquals(2, detector.open().size());
+    assertEquals(2, detector.openGaps().size());
     assertEquals(List.of(), afterGrace());
   }
 
   @Test
   void gapIsDismissedOnce() {
     arrive(1, 2, 4);
-    Gap gap = detector.open().get(0);
+    Gap gap = detector.openGaps().get(0);
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
-    assertTrue(detector.explain(gap, State.DISMISSED));
+    assertTrue(detector.closeGap(gap, State.DISMISSED));
     assertEquals(List.of("DISMISSED 3-3[]"), reported());
-    assertTrue(!detector.explain(gap, State.DISMISSED));
-    assertEquals(List.of(), detector.open());
+    assertTrue(!detector.closeGap(gap, State.DISMISSED));
+    assertEquals(List.of(), detector.openGaps());
     assertEquals(ArrivalKind.LATE, arrives(USUAL.at(3)), "it was never done: no duplicate");
   }
 
@@ -230,7 +230,7 @@ class GapDetectorTest {
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
     arrives(USUAL.key("a", 3).at(5));
     assertEquals(List.of("GAP 3-3[a:2]"), reported());
-    assertEquals("a", detector.open().get(0).key().orElseThrow());
+    assertEquals("a", detector.openGaps().get(0).key().orElseThrow());
   }
 
   @Test
@@ -248,7 +248,7 @@ class GapDetectorTest {
     arrives(USUAL.lane(1).at(1));
     arrives(USUAL.lane(1).at(2));
     arrives(USUAL.lane(1).at(4));
-    detector.forget(Set.of(0));
+    detector.forgetLanes(Set.of(0));
     assertEquals(ArrivalKind.BASELINE, arrives(USUAL.at(9)));
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
   }
@@ -256,12 +256,12 @@ class GapDetectorTest {
   @Test
   void missingRangesAreBoundedAndAllReported() {
     arrive(1, 2);
-    for (long number = 4; number <= 4 + 2L * MissingRanges.MAX; number += 2) {
+    for (long number = 4; number <= 4 + 2L * MissingRanges.DEFAULT_MAX_RANGES; number += 2) {
       arrive(number);
     }
     assertEquals(List.of("GAP 3-3[]"), reported(), "it is one too many, so it is reported at once");
-    assertEquals(MissingRanges.MAX, detector.open().size());
-    assertEquals(MissingRanges.MAX, afterGrace().size());
+    assertEquals(MissingRanges.DEFAULT_MAX_RANGES, detector.openGaps().size());
+    assertEquals(MissingRanges.DEFAULT_MAX_RANGES, afterGrace().size());
   }
 
   @Test

@@ -72,12 +72,12 @@ final class GapModel {
   /** The group kept its state before this story begins. */
   private void keptForLong(GapStore store) {
     claim = store.claim(PLACE);
-    detector.restore(WrittenLane.LANE, List.of(), now);
+    detector.restoreLane(WrittenLane.LANE, List.of(), now);
     Received old = received(new Sent(new Producer(1, LaneNumber.NOT_KNOWN)));
-    detector.arrived(WrittenLane.LANE, old, false, now);
-    detector.completed(WrittenLane.LANE, old, false);
+    detector.onMessageArrived(WrittenLane.LANE, old, false, now);
+    detector.markCompleted(WrittenLane.LANE, old, false);
     save();
-    detector.forget(Set.of(WrittenLane.LANE));
+    detector.forgetLanes(Set.of(WrittenLane.LANE));
   }
 
   String trace() {
@@ -143,9 +143,9 @@ final class GapModel {
     Sent sent = entry.sent;
     if (sent == null) {
       Watermark mark = new Watermark("shop", entry.by.epoch, entry.number, 0, 1_000, false);
-      detector.marked(WrittenLane.LANE, mark, again, now);
+      detector.onWatermarkArrived(WrittenLane.LANE, mark, again, now);
     } else {
-      detector.arrived(WrittenLane.LANE, received(sent), again, now);
+      detector.onMessageArrived(WrittenLane.LANE, received(sent), again, now);
     }
     entry.delivered = true;
     atWork.add(entry);
@@ -160,7 +160,7 @@ final class GapModel {
       Entry entry = atWork.remove(random.nextInt(Math.min(4, atWork.size())));
       Sent sent = entry.sent;
       if (sent != null) {
-        detector.completed(WrittenLane.LANE, received(sent), false);
+        detector.markCompleted(WrittenLane.LANE, received(sent), false);
         sent.completed = true;
       }
       done.add(entry);
@@ -182,7 +182,7 @@ final class GapModel {
     done.forEach(entry -> entry.misses.forEach(sent -> sent.missed = true));
     Claim held = claim;
     if (store != null && held != null) {
-      Map<Integer, List<ChainState>> changed = detector.takeChanged();
+      Map<Integer, List<ChainState>> changed = detector.takeChangedStates();
       List<ChainState> ofLane = changed.getOrDefault(WrittenLane.LANE, List.of());
       must(store.save(held, ofLane), "its own claim holds");
     }
@@ -197,7 +197,7 @@ final class GapModel {
       Claim earlier = claim;
       claim = store.claim(PLACE);
       must(earlier == null || !store.save(earlier, List.of()), "a claim that is over is refused");
-      detector.restore(WrittenLane.LANE, claim.chains(), now);
+      detector.restoreLane(WrittenLane.LANE, claim.chains(), now);
     }
   }
 
@@ -225,13 +225,13 @@ final class GapModel {
     acknowledge(true);
     lane.note("given away", "");
     atWork.clear();
-    detector.forget(Set.of(WrittenLane.LANE));
+    detector.forgetLanes(Set.of(WrittenLane.LANE));
     join();
   }
 
   private void pass(long millis) {
     now += millis;
-    for (Gap gap : detector.due(now)) {
+    for (Gap gap : detector.takeDueGaps(now)) {
       lane.note("reported", gap);
       if (gap.state() == State.GAP) {
         reported(gap);

@@ -32,7 +32,7 @@ class GapStateTest {
     ChainState other =
         new ChainState(
             "kept", 1, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
-    detector.restore(0, List.of(other), now);
+    detector.restoreLane(0, List.of(other), now);
   }
 
   private static GapDetector fresh() {
@@ -41,13 +41,13 @@ class GapStateTest {
 
   private void arrive(long... numbers) {
     for (long number : numbers) {
-      detector.arrived(0, USUAL.at(number), false, now);
+      detector.onMessageArrived(0, USUAL.at(number), false, now);
     }
   }
 
   private void complete(long... numbers) {
     for (long number : numbers) {
-      detector.completed(0, USUAL.at(number), false);
+      detector.markCompleted(0, USUAL.at(number), false);
     }
   }
 
@@ -64,13 +64,13 @@ class GapStateTest {
 
   /** Saves, and continues with another detector. */
   private void restart() {
-    Map<Integer, List<ChainState>> saved = detector.takeChanged();
+    Map<Integer, List<ChainState>> saved = detector.takeChangedStates();
     detector = fresh();
-    detector.restore(0, saved.getOrDefault(0, List.of()), now);
+    detector.restoreLane(0, saved.getOrDefault(0, List.of()), now);
   }
 
   private List<String> reported() {
-    return detector.due(now).stream()
+    return detector.takeDueGaps(now).stream()
         .map(gap -> gap.state() + " " + gap.from() + "-" + gap.to())
         .toList();
   }
@@ -95,23 +95,23 @@ class GapStateTest {
     complete(4);
     restart();
     assertEquals(List.of(), afterGrace());
-    assertEquals(ArrivalKind.LATE, detector.arrived(0, USUAL.at(3), true, now));
-    assertEquals(ArrivalKind.DUPLICATE, detector.arrived(0, USUAL.at(4), true, now));
-    assertEquals(ArrivalKind.IN_ORDER, detector.arrived(0, USUAL.at(5), true, now));
+    assertEquals(ArrivalKind.LATE, detector.onMessageArrived(0, USUAL.at(3), true, now));
+    assertEquals(ArrivalKind.DUPLICATE, detector.onMessageArrived(0, USUAL.at(4), true, now));
+    assertEquals(ArrivalKind.IN_ORDER, detector.onMessageArrived(0, USUAL.at(5), true, now));
     assertEquals(List.of(), afterGrace());
   }
 
   @Test
   void uncompletedMessageFarAheadMayBeRedelivered() {
     done(1, 2);
-    long far = 3 + Completed.WINDOW;
+    long far = 3 + Completed.WINDOW_BITS;
     for (long number = 3; number < far + 100; number++) {
       arrive(number);
     }
     arrive(far + 110);
     restart();
-    assertEquals(ArrivalKind.LATE, detector.arrived(0, USUAL.at(3), true, now));
-    assertEquals(ArrivalKind.LATE, detector.arrived(0, USUAL.at(far + 50), true, now));
+    assertEquals(ArrivalKind.LATE, detector.onMessageArrived(0, USUAL.at(3), true, now));
+    assertEquals(ArrivalKind.LATE, detector.onMessageArrived(0, USUAL.at(far + 50), true, now));
     assertFalse(isCompleted(far + 50));
   }
 
@@ -132,19 +132,19 @@ class GapStateTest {
     restart();
     arrive(5);
     assertEquals(List.of(), afterGrace());
-    assertEquals(1, detector.open().size());
+    assertEquals(1, detector.openGaps().size());
     arrive(3);
     assertEquals(List.of("FILLED 3-3"), reported());
   }
 
   private void done(Received message) {
-    detector.arrived(0, message, false, now);
-    detector.completed(0, message, false);
+    detector.onMessageArrived(0, message, false, now);
+    detector.markCompleted(0, message, false);
   }
 
   private List<KeyNumbers> keysOfTheGap() {
-    assertEquals(1, detector.open().size());
-    return detector.open().get(0).keys();
+    assertEquals(1, detector.openGaps().size());
+    return detector.openGaps().get(0).keys();
   }
 
   @ParameterizedTest(name = "reported: {0}")
@@ -154,12 +154,13 @@ class GapStateTest {
     done(USUAL.key("b", 1).at(3));
     assertEquals(reported ? List.of("GAP 2-2") : List.of(), reported ? afterGrace() : reported());
     ChainState withoutKey = state();
-    detector.arrived(0, USUAL.key("a", 3).at(4), false, now); // waits for a:2, as with a guard
+    detector.onMessageArrived(
+        0, USUAL.key("a", 3).at(4), false, now); // waits for a:2, as with a guard
 
-    List<ChainState> saved = detector.takeChanged().getOrDefault(0, List.of(withoutKey));
+    List<ChainState> saved = detector.takeChangedStates().getOrDefault(0, List.of(withoutKey));
     detector = fresh();
-    detector.restore(0, saved, now);
-    detector.arrived(0, USUAL.key("a", 3).at(4), true, now);
+    detector.restoreLane(0, saved, now);
+    detector.onMessageArrived(0, USUAL.key("a", 3).at(4), true, now);
     assertEquals(List.of(new KeyNumbers("a", 2, 2)), keysOfTheGap());
   }
 
@@ -174,12 +175,12 @@ class GapStateTest {
   @Test
   void numbersConfirmedByAWatermarkStayConfirmed() {
     done(1, 2);
-    detector.arrived(0, USUAL.open(4, 1), false, now);
+    detector.onMessageArrived(0, USUAL.open(4, 1), false, now);
     complete(4);
     restart();
     assertEquals(List.of(), afterGrace(), "3 may still come");
     Watermark mark = new Watermark("shop", 7, LaneNumber.of(0, 4), 0, 1_000, false);
-    detector.marked(0, mark, false, now);
+    detector.onWatermarkArrived(0, mark, false, now);
     restart();
     assertEquals(List.of("GAP 3-3"), afterGrace());
   }
@@ -188,7 +189,7 @@ class GapStateTest {
   void numbersVoidedByAWatermarkAreNotMissingAfterwards() {
     done(1, 2);
     LaneNumber below = new LaneNumber(0, 4, 0, List.of(new Range(3, 3)), 0, LaneNumber.NOT_KNOWN);
-    detector.marked(0, new Watermark("shop", 7, below, 0, 1_000, false), false, now);
+    detector.onWatermarkArrived(0, new Watermark("shop", 7, below, 0, 1_000, false), false, now);
     restart();
     arrive(4);
     assertEquals(List.of(), afterGrace());
@@ -197,13 +198,13 @@ class GapStateTest {
   @Test
   void numbersThatAWatermarkVoidedInANewChainAreNotMissed() {
     detector = fresh();
-    detector.restore(0, List.of(), now);
+    detector.restoreLane(0, List.of(), now);
     arrive(1);
     LaneNumber below = new LaneNumber(0, 3, 0, List.of(new Range(2, 2)), 0, LaneNumber.NOT_KNOWN);
-    detector.marked(0, new Watermark("shop", 7, below, 0, 1_000, false), false, now);
+    detector.onWatermarkArrived(0, new Watermark("shop", 7, below, 0, 1_000, false), false, now);
     Received other = USUAL.epoch(8).at(1);
-    detector.arrived(0, other, false, now);
-    detector.completed(0, other, false);
+    detector.onMessageArrived(0, other, false, now);
+    detector.markCompleted(0, other, false);
     restart();
     arrive(1, 3);
     assertEquals(List.of(), afterGrace());
@@ -219,24 +220,24 @@ class GapStateTest {
   @Test
   void explainedNumbersNeverCountAsCompleted() {
     done(1, 2);
-    detector.arrived(0, USUAL.open(5, 0, new Range(3, 4)), false, now);
+    detector.onMessageArrived(0, USUAL.open(5, 0, new Range(3, 4)), false, now);
     complete(5);
     assertFalse(isCompleted(3));
     assertTrue(isCompleted(5));
     restart();
     assertFalse(isCompleted(3));
-    assertEquals(ArrivalKind.LATE, detector.arrived(0, USUAL.at(3), false, now));
+    assertEquals(ArrivalKind.LATE, detector.onMessageArrived(0, USUAL.at(3), false, now));
     assertFalse(isCompleted(3), "it came, and is not completed yet");
     complete(3);
     assertTrue(isCompleted(3));
     assertFalse(isCompleted(4));
-    assertEquals(ArrivalKind.DUPLICATE, detector.arrived(0, USUAL.at(3), false, now));
+    assertEquals(ArrivalKind.DUPLICATE, detector.onMessageArrived(0, USUAL.at(3), false, now));
   }
 
   @Test
   void aGapIsNeverTakenForCompletedHoweverFarTheChainGoesOn() {
     done(1, 2);
-    for (long number = 4; number < 3 * Completed.WINDOW; number++) {
+    for (long number = 4; number < 3 * Completed.WINDOW_BITS; number++) {
       done(number);
     }
     assertEquals(List.of("GAP 3-3"), afterGrace());
@@ -252,8 +253,8 @@ class GapStateTest {
   void deadLettersAndDuplicatesAreCounted() {
     done(1, 2);
     arrive(3, 4, 2);
-    detector.completed(0, USUAL.at(3), true);
-    detector.completed(0, USUAL.at(4), true);
+    detector.markCompleted(0, USUAL.at(3), true);
+    detector.markCompleted(0, USUAL.at(4), true);
     restart();
     arrive(1);
     done(5);
@@ -265,23 +266,23 @@ class GapStateTest {
 
   @Test
   void theHighestNumbersSetAsideAreKept() {
-    for (long number = 1; number <= 2 * Done.MAX_SPANS + 2; number++) {
+    for (long number = 1; number <= 2 * Done.MAX_RANGES + 2; number++) {
       arrive(number);
-      detector.completed(0, USUAL.at(number), number % 2 == 0);
+      detector.markCompleted(0, USUAL.at(number), number % 2 == 0);
     }
     List<Range> kept = state().counts().setAside();
-    assertEquals(Done.MAX_SPANS, kept.size());
+    assertEquals(Done.MAX_RANGES, kept.size());
     assertEquals(new Range(4, 4), kept.get(0));
   }
 
   private ChainState state() {
-    return detector.takeChanged().getOrDefault(0, List.of()).get(0);
+    return detector.takeChangedStates().getOrDefault(0, List.of()).get(0);
   }
 
   @Test
   void provisionalBaselineStaysProvisional() {
     detector = fresh();
-    detector.restore(0, List.of(), now);
+    detector.restoreLane(0, List.of(), now);
     done(5); // perhaps a late copy
     restart();
     arrive(90);
@@ -301,7 +302,7 @@ class GapStateTest {
         new ChainState(
             "shop", 7, extent, window, holes, List.of(), List.of(), ChainState.Counts.NONE);
     detector = fresh();
-    detector.restore(0, List.of(huge), now);
+    detector.restoreLane(0, List.of(huge), now);
     done(2, 3);
     restart();
     assertTrue(isCompleted(3));

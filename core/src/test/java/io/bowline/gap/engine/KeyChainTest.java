@@ -16,19 +16,19 @@ class KeyChainTest {
 
   private void arrives(long... numbers) {
     for (long number : numbers) {
-      chain.arrived(new KeyNumber(number, 0, false), NOW);
+      chain.onNumberArrived(new KeyNumber(number, 0, false), NOW);
     }
   }
 
   private List<String> due() {
-    return chain.due(NOW).stream().map(range -> range.from() + "-" + range.to()).toList();
+    return chain.takeDueRanges(NOW).stream().map(range -> range.from() + "-" + range.to()).toList();
   }
 
   @Test
   void nothingIsMissingInARow() {
     arrives(11, 12, 13);
     assertEquals(List.of(), due());
-    assertFalse(chain.waiting());
+    assertFalse(chain.hasSuspectedRanges());
   }
 
   @Test
@@ -57,7 +57,7 @@ class KeyChainTest {
     arrives(21, 11, 20, 15);
     assertEquals(List.of("12-14", "16-19"), due());
     arrives(12, 13, 14, 16, 17, 18, 19);
-    assertFalse(chain.waiting());
+    assertFalse(chain.hasSuspectedRanges());
   }
 
   @Test
@@ -78,31 +78,31 @@ class KeyChainTest {
 
   @Test
   void voidedNumbersAreNotMissing() {
-    chain.arrived(new KeyNumber(14, 3, false), NOW);
+    chain.onNumberArrived(new KeyNumber(14, 3, false), NOW);
     assertEquals(List.of(), due());
-    chain.arrived(new KeyNumber(18, 2, false), NOW);
+    chain.onNumberArrived(new KeyNumber(18, 2, false), NOW);
     assertEquals(List.of("15-15"), due());
   }
 
   @Test
   void aVoidThatComesLateExplains() {
     arrives(15);
-    chain.arrived(new KeyNumber(14, 2, false), NOW);
+    chain.onNumberArrived(new KeyNumber(14, 2, false), NOW);
     assertEquals(List.of("11-11"), due());
   }
 
   @Test
   void numbersVoidedElsewhereAreNotMissingAndTheRestIs() {
-    chain.arrived(new KeyNumber(16, 2, 13, false), NOW);
+    chain.onNumberArrived(new KeyNumber(16, 2, 13, false), NOW);
     assertEquals(List.of("11-11", "14-15"), due());
     arrives(20);
-    chain.arrived(new KeyNumber(21, 1, 18, false), NOW);
+    chain.onNumberArrived(new KeyNumber(21, 1, 18, false), NOW);
     assertEquals(List.of("17-17", "19-19"), due());
   }
 
   @Test
   void aFirstOneAsksForNothingBeforeIt() {
-    chain.arrived(new KeyNumber(90, 0, true), NOW);
+    chain.onNumberArrived(new KeyNumber(90, 0, true), NOW);
     assertEquals(List.of(), due());
     arrives(92);
     assertEquals(List.of("91-91"), due());
@@ -113,16 +113,16 @@ class KeyChainTest {
     for (long number = 12; number <= 12 + 2L * KeyChain.MAX_OPEN_RANGES; number += 2) {
       arrives(number);
     }
-    assertTrue(chain.waiting());
+    assertTrue(chain.hasSuspectedRanges());
     long longBefore = NOW - 1_000;
-    assertEquals(1, chain.due(longBefore).size());
-    assertEquals(KeyChain.MAX_OPEN_RANGES, chain.due(NOW).size());
+    assertEquals(1, chain.takeDueRanges(longBefore).size());
+    assertEquals(KeyChain.MAX_OPEN_RANGES, chain.takeDueRanges(NOW).size());
   }
 
   @Test
   void noNumberIsReportedBeforeItsTime() {
     arrives(12);
-    assertEquals(List.of(), chain.due(NOW - 1));
-    assertTrue(chain.waiting());
+    assertEquals(List.of(), chain.takeDueRanges(NOW - 1));
+    assertTrue(chain.hasSuspectedRanges());
   }
 }

@@ -24,7 +24,7 @@ class KeyGapsTest {
   private long now = 1_000_000;
 
   private void arrives(Numbered of, String key, long number) {
-    detector.arrived(of.lane(), of.key(key, number).at(NONE), false, now);
+    detector.onMessageArrived(of.lane(), of.key(key, number).at(NONE), false, now);
   }
 
   private void arrives(String key, long number) {
@@ -33,7 +33,7 @@ class KeyGapsTest {
 
   private List<String> afterGrace() {
     now += GRACE.toMillis();
-    return detector.due(now).stream().map(gap -> gap.keys().toString()).sorted().toList();
+    return detector.takeDueGaps(now).stream().map(gap -> gap.keys().toString()).sorted().toList();
   }
 
   @Test
@@ -42,13 +42,13 @@ class KeyGapsTest {
     arrives("a", 4);
     long seen = now;
     now += GRACE.toMillis() - 1;
-    assertEquals(List.of(), detector.due(now));
+    assertEquals(List.of(), detector.takeDueGaps(now));
     now++;
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 7, 0);
     Instant since = Instant.ofEpochMilli(seen);
     Gap gap = new Gap(chain, 0, 0, List.of(new KeyNumbers("a", 2, 3)), since, State.GAP);
-    assertEquals(List.of(gap), detector.due(now));
-    assertEquals(List.of(), detector.due(now));
+    assertEquals(List.of(gap), detector.takeDueGaps(now));
+    assertEquals(List.of(), detector.takeDueGaps(now));
   }
 
   @Test
@@ -63,7 +63,7 @@ class KeyGapsTest {
   void aVoidThatComesLateExplains() {
     arrives("a", 1);
     arrives("a", 5);
-    detector.arrived(0, USUAL.key("a", new KeyNumber(4, 2, false)).at(NONE), false, now);
+    detector.onMessageArrived(0, USUAL.key("a", new KeyNumber(4, 2, false)).at(NONE), false, now);
     assertEquals(List.of(), afterGrace());
   }
 
@@ -81,7 +81,7 @@ class KeyGapsTest {
   @Test
   void messagesWithoutNumberAreIgnored() {
     arrives("a", 1);
-    detector.arrived(0, USUAL.at(NONE), false, now);
+    detector.onMessageArrived(0, USUAL.at(NONE), false, now);
     arrives("a", 2);
     assertEquals(List.of(), afterGrace());
   }
@@ -92,7 +92,7 @@ class KeyGapsTest {
     arrives("a", 3);
     arrives(USUAL.lane(1), "b", 1);
     arrives(USUAL.lane(1), "b", 3);
-    detector.forget(Set.of(0));
+    detector.forgetLanes(Set.of(0));
     arrives("a", 9);
     arrives(USUAL.lane(1), "b", 5);
     assertEquals(List.of("[b:2]", "[b:4]"), afterGrace());

@@ -19,9 +19,9 @@ class KeyTableTest {
     long sequence = (7L << 32) - 3;
     table.add(hash, sequence, 1);
     assertTrue(table.find(hash));
-    assertEquals(sequence, table.sequence(sequence + 9));
-    assertEquals(sequence, table.sequence(sequence - 9));
-    assertEquals(1, table.laneSequence(50));
+    assertEquals(sequence, table.lastKeySequence(sequence + 9));
+    assertEquals(sequence, table.lastKeySequence(sequence - 9));
+    assertEquals(1, table.lastLaneSequence(50));
   }
 
   @Test
@@ -40,8 +40,8 @@ class KeyTableTest {
       long hash = KeyTable.hash(key, 3);
       Long known = model.get(key);
       if (table.find(hash)) {
-        assertEquals(known, Long.valueOf(table.sequence(i)), key);
-        table.update(i, i);
+        assertEquals(known, Long.valueOf(table.lastKeySequence(i)), key);
+        table.updateFoundEntry(i, i);
       } else {
         assertEquals(null, known, key);
         table.add(hash, i, i);

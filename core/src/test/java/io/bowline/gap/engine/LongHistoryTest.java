@@ -36,10 +36,10 @@ class LongHistoryTest {
           }
 
           @Override
-          public void added(int lane) {}
+          public void onChainAdded(int lane) {}
         };
     GapDetector fresh = new GapDetector("orders", "billing", GRACE, store);
-    fresh.restore(0, List.copyOf(stored.values()), now);
+    fresh.restoreLane(0, List.copyOf(stored.values()), now);
     return fresh;
   }
 
@@ -47,20 +47,20 @@ class LongHistoryTest {
     for (long number : numbers) {
       long opens = number == 1 ? 1 : 0;
       LaneNumber inLane = new LaneNumber(0, number, 0, List.of(), opens, LaneNumber.NOT_KNOWN);
-      detector.arrived(0, run.at(inLane), false, now);
+      detector.onMessageArrived(0, run.at(inLane), false, now);
     }
   }
 
   private void process(Numbered run, long... numbers) {
     for (long number : numbers) {
       arrive(run, number);
-      detector.completed(0, run.at(number), false);
+      detector.markCompleted(0, run.at(number), false);
     }
     save();
   }
 
   private void save() {
-    for (ChainState state : detector.takeChanged().getOrDefault(0, List.of())) {
+    for (ChainState state : detector.takeChangedStates().getOrDefault(0, List.of())) {
       stored.put(new Gap.Chain("orders", "billing", state.source(), state.epoch(), 0), state);
     }
   }
@@ -74,12 +74,12 @@ class LongHistoryTest {
 
   private List<GapNews> afterGrace() {
     now += GRACE.toMillis();
-    return detector.news(now);
+    return detector.takeNews(now);
   }
 
   private List<String> gapsAfterGrace() {
     now += GRACE.toMillis();
-    return detector.due(now).stream().map(gap -> gap.source() + " " + gap.from()).toList();
+    return detector.takeDueGaps(now).stream().map(gap -> gap.source() + " " + gap.from()).toList();
   }
 
   @Test
@@ -113,7 +113,7 @@ class LongHistoryTest {
 
     detector = withStore();
 
-    assertEquals(List.of(3L), detector.open().stream().map(Gap::from).toList());
+    assertEquals(List.of(3L), detector.openGaps().stream().map(Gap::from).toList());
   }
 
   @Test
@@ -122,7 +122,7 @@ class LongHistoryTest {
     arrive(USUAL, 2);
     runs(ChainTable.MAX_CHAINS, 1);
 
-    detector.completed(0, USUAL.at(2), false);
+    detector.markCompleted(0, USUAL.at(2), false);
     process(USUAL, 3);
 
     assertEquals(List.of(), gapsAfterGrace());
@@ -158,12 +158,16 @@ class LongHistoryTest {
             .count();
 
     assertEquals(ChainTable.MAX_CHAINS / 10, dropped);
-    assertEquals(ChainTable.MAX_CHAINS + 1 - dropped, detector.open().size());
+    assertEquals(ChainTable.MAX_CHAINS + 1 - dropped, detector.openGaps().size());
   }
 
   @Test
   void aGapBeyondTheLimitOfItsChainIsReported() {
-    process(USUAL, LongStream.rangeClosed(0, MissingRanges.MAX + 1).map(i -> 2 * i + 1).toArray());
+    process(
+        USUAL,
+        LongStream.rangeClosed(0, MissingRanges.DEFAULT_MAX_RANGES + 1)
+            .map(i -> 2 * i + 1)
+            .toArray());
 
     List<Long> dropped =
         afterGrace().stream()

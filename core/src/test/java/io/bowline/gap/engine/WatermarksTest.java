@@ -25,12 +25,12 @@ class WatermarksTest {
 
   private void arrive(long... numbers) {
     for (long number : numbers) {
-      detector.arrived(0, USUAL.at(number), false, now);
+      detector.onMessageArrived(0, USUAL.at(number), false, now);
     }
   }
 
   private void mark(LaneNumber number) {
-    detector.marked(0, new Watermark("shop", 7, number, 0, 1_000, false), false, now);
+    detector.onWatermarkArrived(0, new Watermark("shop", 7, number, 0, 1_000, false), false, now);
   }
 
   private void mark(long number) {
@@ -38,7 +38,7 @@ class WatermarksTest {
   }
 
   private void last(long number) {
-    detector.marked(
+    detector.onWatermarkArrived(
         0, new Watermark("shop", 7, LaneNumber.of(0, number), 0, 1_000, true), false, now);
   }
 
@@ -47,7 +47,7 @@ class WatermarksTest {
     ChainState other =
         new ChainState(
             "kept", 1, extent, List.of(), List.of(), List.of(), List.of(), ChainState.Counts.NONE);
-    detector.restore(0, List.of(other), now);
+    detector.restoreLane(0, List.of(other), now);
   }
 
   private List<String> afterGrace() {
@@ -56,7 +56,7 @@ class WatermarksTest {
   }
 
   private List<String> reported() {
-    return detector.due(now).stream()
+    return detector.takeDueGaps(now).stream()
         .map(gap -> gap.state() + " " + gap.from() + "-" + gap.to())
         .toList();
   }
@@ -134,7 +134,7 @@ class WatermarksTest {
   void aWatermarkThatCameBeforeMakesNothingSure() {
     arrive(1, 2);
     Watermark mark = new Watermark("shop", 7, LaneNumber.of(0, 3), 0, 1_000, false);
-    detector.marked(0, mark, true, now);
+    detector.onWatermarkArrived(0, mark, true, now);
     mark(LaneNumber.of(0, 5));
     assertEquals(List.of(), afterGrace());
   }
@@ -149,7 +149,7 @@ class WatermarksTest {
   @Test
   void theFirstMessagesOfANewChainAreMissedWhereAllOthersWereSaved() {
     somethingOfTheLaneWasSaved();
-    detector.arrived(
+    detector.onMessageArrived(
         0, USUAL.at(new LaneNumber(0, 4, 1, List.of(), 1, LaneNumber.NOT_KNOWN)), false, now);
     assertEquals(List.of("GAP 1-2"), afterGrace());
     arrive(5);
@@ -160,7 +160,7 @@ class WatermarksTest {
   void anotherLanesWatermarkSaysNothing() {
     arrive(1, 2, 3);
     Watermark moved = new Watermark("shop", 7, LaneNumber.of(1, 9), 0, 1_000, false);
-    detector.marked(0, moved, false, now);
+    detector.onWatermarkArrived(0, moved, false, now);
     assertEquals(List.of(), afterGrace());
   }
 
@@ -169,17 +169,17 @@ class WatermarksTest {
     mark(1);
     Instant heard = Instant.ofEpochMilli(now);
     now += 1_999;
-    assertEquals(List.of(), detector.silent(now));
+    assertEquals(List.of(), detector.takeSilentProducers(now));
     now++;
-    Silence silence = detector.silent(now).get(0);
+    Silence silence = detector.takeSilentProducers(now).get(0);
     assertEquals(new Gap.Chain("orders", "billing", "shop", 7, 0), silence.chain());
     assertEquals(heard, silence.lastHeard());
     assertEquals(Duration.ofSeconds(1), silence.within());
     now += 60_000;
-    assertEquals(List.of(), detector.silent(now));
+    assertEquals(List.of(), detector.takeSilentProducers(now));
     mark(1);
     now += 2_000;
-    assertFalse(detector.silent(now).isEmpty());
+    assertFalse(detector.takeSilentProducers(now).isEmpty());
   }
 
   @Test
@@ -188,7 +188,7 @@ class WatermarksTest {
     now += 1_500;
     arrive(1);
     now += 1_500;
-    assertEquals(List.of(), detector.silent(now));
+    assertEquals(List.of(), detector.takeSilentProducers(now));
   }
 
   @Test
@@ -196,10 +196,10 @@ class WatermarksTest {
     mark(1);
     last(1);
     now += 60_000;
-    assertEquals(List.of(), detector.silent(now));
+    assertEquals(List.of(), detector.takeSilentProducers(now));
     mark(1);
-    detector.forget(Set.of(0));
+    detector.forgetLanes(Set.of(0));
     now += 60_000;
-    assertEquals(List.of(), detector.silent(now));
+    assertEquals(List.of(), detector.takeSilentProducers(now));
   }
 }

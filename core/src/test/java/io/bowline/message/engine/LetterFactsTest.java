@@ -22,7 +22,7 @@ class LetterFactsTest {
         "+12026-03-01T12:34:56Z"
       })
   void aTimeIsReadAsTheJdkReadsIt(String text) {
-    assertEquals(Optional.of(Instant.parse(text)), LetterFacts.parse(text));
+    assertEquals(Optional.of(Instant.parse(text)), LetterFacts.parseTime(text));
   }
 
   @ParameterizedTest
@@ -38,6 +38,6 @@ class LetterFactsTest {
         "2026-03-01T12:34:56.1234567890Z"
       })
   void aGarbledTimeIsNone(String text) {
-    assertEquals(Optional.empty(), LetterFacts.parse(text));
+    assertEquals(Optional.empty(), LetterFacts.parseTime(text));
   }
 }

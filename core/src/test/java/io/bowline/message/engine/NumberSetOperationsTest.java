@@ -61,7 +61,7 @@ class NumberSetOperationsTest {
       same(rest, first.without(second));
       Set<Long> both = all(one);
       both.retainAll(all(two));
-      same(both, first.and(second));
+      same(both, first.intersect(second));
     }
   }
 }

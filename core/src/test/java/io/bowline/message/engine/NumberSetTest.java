@@ -31,8 +31,8 @@ class NumberSetTest {
     spans.add(1, 9);
     spans.remove(4, 5);
     assertEquals(List.of(new Range(1, 3), new Range(6, 9)), spans.ranges());
-    assertEquals(3, spans.removeFirst());
-    assertEquals(1, spans.count());
+    assertEquals(3, spans.removeFirstRange());
+    assertEquals(1, spans.rangeCount());
     spans.remove(1, 100);
     assertTrue(spans.isEmpty());
   }

@@ -35,7 +35,7 @@ final class PlacementTest {
   void theStoredFormIsFixedAndIgnoresUnknownFields() {
     assertEquals(STORED, new String(PlacementCodec.write(ON_KAFKA), UTF_8));
     assertEquals(ON_KAFKA, PlacementCodec.read((STORED + ";later=1").getBytes(UTF_8)));
-    Placement asked = ON_KAFKA.with(Placement.RollCall.ASKED);
+    Placement asked = ON_KAFKA.withRollCall(Placement.RollCall.ASKED);
     assertEquals(STORED + ";rollcall=ASKED", new String(PlacementCodec.write(asked), UTF_8));
     Placement moved = asked.movedTo(unnamedRabbit("a", "x;y=ü +%"), 3);
     assertEquals(moved, PlacementCodec.read(PlacementCodec.write(moved)));
@@ -47,7 +47,7 @@ final class PlacementTest {
     BrokerIdentity b = unnamedRabbit("b", "");
     assertTrue(onA.isOn(b));
     assertFalse(onA.isOn(unnamedRabbit("a", "other")));
-    assertFalse(onA.with(Placement.State.MOVING, b).isOn(b));
+    assertFalse(onA.withState(Placement.State.MOVING, b).isOn(b));
     assertFalse(onA.movedTo(b, 8).isOn(onA.broker()));
   }
 

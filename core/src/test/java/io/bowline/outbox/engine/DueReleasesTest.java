@@ -46,7 +46,7 @@ final class DueReleasesTest {
   private int countsInTenMinutes() {
     counts = 0;
     for (int second = 0; second < 600; second++) {
-      assertFalse(releases.release());
+      assertFalse(releases.releaseBatch());
       now += Duration.ofSeconds(1).toNanos();
     }
     return counts;
@@ -56,18 +56,18 @@ final class DueReleasesTest {
   void scheduledMessagesAreCountedEveryTenSecondsUpToALimit() {
     scheduled = 5_000_000;
     assertEquals(60, countsInTenMinutes());
-    assertEquals(100_000, releases.count());
+    assertEquals(100_000, releases.scheduledCount());
   }
 
   @Test
   void aFailedReleaseIsReportedUntilOneSucceeds() {
     overdue = MINUTE;
     fails = true;
-    assertFalse(releases.release());
-    assertTrue(releases.reasons(MINUTE).get(0).contains("IllegalStateException"));
+    assertFalse(releases.releaseBatch());
+    assertTrue(releases.healthProblems(MINUTE).get(0).contains("IllegalStateException"));
     fails = false;
-    assertTrue(releases.release());
-    assertEquals(List.of(), releases.reasons(MINUTE));
-    assertEquals(1, releases.reasons(MINUTE.minusMillis(1)).size());
+    assertTrue(releases.releaseBatch());
+    assertEquals(List.of(), releases.healthProblems(MINUTE));
+    assertEquals(1, releases.healthProblems(MINUTE.minusMillis(1)).size());
   }
 }

@@ -38,9 +38,9 @@ final class RelayDecisionsTest {
   @Test
   void sharesOfAllRelaysCoverAllLanes() {
     for (int relays = 1; relays <= 40; relays++) {
-      int share = share(0, relays, 32).take();
+      int share = share(0, relays, 32).lanesToTake();
       assertTrue(share * relays >= 32 && share >= 1, "relays " + relays);
-      assertEquals(0, share(share, relays, 0).give());
+      assertEquals(0, share(share, relays, 0).lanesToRelease());
     }
   }
 

@@ -235,7 +235,7 @@ final class RelayEngineTest {
     }
     start(new Placed());
     broker.nextSend();
-    assertTrue(placements.all().stream().map(Placement::topic).anyMatch("orders"::equals));
+    assertTrue(placements.readAll().stream().map(Placement::topic).anyMatch("orders"::equals));
   }
 
   @Test

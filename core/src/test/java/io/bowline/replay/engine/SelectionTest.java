@@ -22,7 +22,7 @@ final class SelectionTest {
 
   private static Selection selection(boolean selected) {
     Criteria criteria = new Criteria();
-    criteria.where(letter -> selected);
+    criteria.selectWhere(letter -> selected);
     return new Selection(
         "run-1", "dead", "billing", criteria, 3, new Selection.Change(false, false, null));
   }
@@ -54,7 +54,7 @@ final class SelectionTest {
                 "bowline-dead-source", "shop",
                 "bowline-dead-epoch", "ff",
                 "bowline-dead-number", "7"));
-    Message message = all.toOrigin(letter);
+    Message message = all.copyForOriginalTopic(letter);
     assertEquals("orders", message.topic());
     assertEquals("id-1", message.id().orElseThrow());
     assertEquals("k", message.key().orElseThrow());
@@ -71,7 +71,7 @@ final class SelectionTest {
   @Test
   void replaysAreCountedAndTheFirstStampIsKept() {
     Message again =
-        all.toOrigin(
+        all.copyForOriginalTopic(
             letter(
                 dead(
                     "bowline-replays", "1",
@@ -89,7 +89,7 @@ final class SelectionTest {
 
   @Test
   void rotatedCopyIsTheDeadLetterItself() {
-    Message back = all.toTheEnd(letter(dead("bowline-dead-reason", "no such bean")));
+    Message back = all.copyForWriteBack(letter(dead("bowline-dead-reason", "no such bean")));
     assertEquals("dead", back.topic());
     assertEquals("id-1", back.id().orElseThrow());
     assertEquals(
@@ -105,22 +105,22 @@ final class SelectionTest {
 
   @Test
   void eachLetterHasOneFate() {
-    assertEquals(Fate.REPLAYED, all.fate(letter(dead())));
-    assertEquals(Fate.REPLAYED, all.fate(letter(dead("bowline-replays", "2"))));
-    assertEquals(Fate.REPLAYED_TOO_OFTEN, all.fate(letter(dead("bowline-replays", "3"))));
-    assertEquals(Fate.OTHER_GROUP, all.fate(letter(dead("bowline-dead-group", "shipping"))));
-    assertEquals(Fate.NO_ORIGIN, all.fate(letter(Map.of())));
-    assertEquals(Fate.NO_ORIGIN, all.fate(letter(dead("bowline-dead-topic", "dead"))));
+    assertEquals(Fate.REPLAYED, all.decideFate(letter(dead())));
+    assertEquals(Fate.REPLAYED, all.decideFate(letter(dead("bowline-replays", "2"))));
+    assertEquals(Fate.REPLAYED_TOO_OFTEN, all.decideFate(letter(dead("bowline-replays", "3"))));
+    assertEquals(Fate.OTHER_GROUP, all.decideFate(letter(dead("bowline-dead-group", "shipping"))));
+    assertEquals(Fate.NO_ORIGIN, all.decideFate(letter(Map.of())));
+    assertEquals(Fate.NO_ORIGIN, all.decideFate(letter(dead("bowline-dead-topic", "dead"))));
     Selection none = selection(false);
-    assertEquals(Fate.NOT_SELECTED, none.fate(letter(dead())));
+    assertEquals(Fate.NOT_SELECTED, none.decideFate(letter(dead())));
   }
 
   @Test
   void aCountThatCannotBeReadIsNone() {
     for (String garbled : new String[] {"many", "", "-5", "99999999999999"}) {
       Received letter = letter(dead("bowline-replays", garbled));
-      assertEquals(Fate.REPLAYED, all.fate(letter));
-      assertEquals("1", all.toOrigin(letter).headers().get("bowline-replays"));
+      assertEquals(Fate.REPLAYED, all.decideFate(letter));
+      assertEquals("1", all.copyForOriginalTopic(letter).headers().get("bowline-replays"));
     }
   }
 
@@ -128,6 +128,6 @@ final class SelectionTest {
   void garbledStampIsLeftOut() {
     Received letter =
         letter(dead("bowline-dead-source", "shop", "bowline-dead-epoch", "not hexadecimal"));
-    assertFalse(all.toOrigin(letter).headers().containsKey("bowline-replayed-stamp"));
+    assertFalse(all.copyForOriginalTopic(letter).headers().containsKey("bowline-replayed-stamp"));
   }
 }

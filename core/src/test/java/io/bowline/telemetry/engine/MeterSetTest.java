@@ -47,7 +47,7 @@ final class MeterSetTest {
   }
 
   private static void largest(MeterSet set, DoubleSupplier part) {
-    set.addLargest(new Meter.Id("lag", Tags.empty(), null, null, Meter.Type.GAUGE), part);
+    set.addMaxGauge(new Meter.Id("lag", Tags.empty(), null, null, Meter.Type.GAUGE), part);
   }
 
   @Test

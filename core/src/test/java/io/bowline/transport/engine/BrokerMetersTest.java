@@ -66,7 +66,7 @@ final class BrokerMetersTest {
     }
     assertEquals(
         BrokerMeters.MAX_NAMES + 1, registry.find("bowline.connection.lost").counters().size());
-    assertEquals(10, count("bowline.connection.lost", BrokerMeters.OTHER));
+    assertEquals(10, count("bowline.connection.lost", BrokerMeters.OVERFLOW_TAG));
   }
 
   @Test

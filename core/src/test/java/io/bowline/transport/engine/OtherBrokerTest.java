@@ -40,7 +40,7 @@ final class OtherBrokerTest {
       String host = "127.0.0.1:" + server.getLocalPort();
       assertEquals(
           Optional.of("%s is a rocketmq port: use the address rocketmq://%<s".formatted(host)),
-          OtherBroker.remark(BrokerAddress.parse("kafka://" + host)));
+          OtherBroker.probeForAddressHint(BrokerAddress.parse("kafka://" + host)));
     }
   }
 }

@@ -23,16 +23,16 @@ public final class FaultDemo {
   private static final Map<String, Supplier<Installation>> BROKERS =
       Map.of(
           "kafka",
-          Installation::kafka,
+          Installation::startKafka,
           "rabbitmq",
-          Installation::rabbitmq,
+          Installation::startRabbitmq,
           "rocketmq",
-          Installation::rocketmq);
+          Installation::startRocketmq);
 
   /** Longer than sessions and leases last, so that others take over from a frozen process. */
   private static final Duration LONG_FAULT = Duration.ofSeconds(15);
 
-  private static final Duration AFTER_FAULTS = Duration.ofSeconds(2);
+  private static final Duration RUN_TIME_AFTER_FAULTS = Duration.ofSeconds(2);
 
   private FaultDemo() {}
 
@@ -75,7 +75,7 @@ public final class FaultDemo {
   private static int run(String program, Options options) throws IOException {
     System.out.printf("Starting a cluster of %s, PostgreSQL and PgBouncer …%n", options.broker);
     Installation broker = Objects.requireNonNull(BROKERS.get(options.broker)).get();
-    Installation database = Installation.database();
+    Installation database = Installation.startDatabase();
     Path folder =
         Files.createTempDirectory(
             Files.createDirectories(Path.of("target")), "faults-" + options.broker + "-");
@@ -89,7 +89,7 @@ public final class FaultDemo {
     boolean complete;
     int status;
     try {
-      complete = disturb(proof, possible, options);
+      complete = injectFaults(proof, possible, options);
     } finally {
       status = proof.finish();
     }
@@ -104,7 +104,7 @@ public final class FaultDemo {
   }
 
   /** Spreads the faults over the messages. Each kind occurs once before any is repeated. */
-  private static boolean disturb(Proof proof, List<Fault> possible, Options options)
+  private static boolean injectFaults(Proof proof, List<Fault> possible, Options options)
       throws IOException {
     Random random = new Random(options.seed);
     List<Fault> left = new ArrayList<>();
@@ -118,14 +118,14 @@ public final class FaultDemo {
       Fault fault = left.remove(random.nextInt(left.size()));
       Duration length =
           random.nextInt(8) == 0 ? LONG_FAULT : Duration.ofSeconds(random.nextInt(1, 5));
-      proof.note("Fault %d: %s (%d s)".formatted(number, fault.name(), length.toSeconds()));
+      proof.appendNote("Fault %d: %s (%d s)".formatted(number, fault.name(), length.toSeconds()));
       fault.begin().run();
-      proof.runsFor(length);
+      proof.waitWhileRunning(length);
       fault.end().run();
     }
     // A proof is clean only if its last sends worked, so it must not end right after a fault.
     return proof.awaitTraffic(options.messages)
-        && proof.runsFor(AFTER_FAULTS)
+        && proof.waitWhileRunning(RUN_TIME_AFTER_FAULTS)
         && proof.awaitTraffic(options.messages);
   }
 }

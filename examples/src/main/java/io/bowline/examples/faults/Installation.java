@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  */
 record Installation(String address, List<Fault> faults) {
   /** Starts three Kafka nodes, each with a replica of every partition. */
-  static Installation kafka() {
+  static Installation startKafka() {
     LocalKafkaCluster cluster = LocalKafkaCluster.startBehindProxies();
     List<Fault> faults = new ArrayList<>();
     IntStream.rangeClosed(1, LocalKafkaCluster.NODES)
@@ -44,7 +44,7 @@ record Installation(String address, List<Fault> faults) {
   }
 
   /** Starts three RabbitMQ nodes with quorum queues. */
-  static Installation rabbitmq() {
+  static Installation startRabbitmq() {
     LocalRabbitCluster cluster = LocalRabbitCluster.startNewest();
     List<Fault> faults = new ArrayList<>();
     List<FaultProxy> links = new ArrayList<>();
@@ -79,7 +79,7 @@ record Installation(String address, List<Fault> faults) {
    * Starts a RocketMQ master that confirms a message only once its replica has it. The name server
    * and the proxy share its process.
    */
-  static Installation rocketmq() {
+  static Installation startRocketmq() {
     LocalRocket master =
         LocalRocket.startNew(
             LocalRocketSetup.plain()
@@ -100,7 +100,7 @@ record Installation(String address, List<Fault> faults) {
   }
 
   /** PostgreSQL behind PgBouncer in transaction mode. */
-  static Installation database() {
+  static Installation startDatabase() {
     BrokerServer postgres = LocalPostgres.startNew();
     BrokerServer pooler = LocalPgBouncer.startNew(postgres, "server_login_retry=1");
     BrokerServer.Proxied link = pooler.proxied().orElseThrow();

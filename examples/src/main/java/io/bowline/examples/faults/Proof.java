@@ -19,18 +19,18 @@ import java.util.stream.Stream;
 
 /** A running {@code bowline prove}, as its operator sees it: by its processes and its files. */
 final class Proof {
-  private static final Duration TICK = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration LONGEST_SILENCE = Duration.ofMinutes(5);
 
   /** The entries of the ledger that show traffic on each path. */
-  private static final Set<String> TRAFFIC =
+  private static final Set<String> TRAFFIC_MARKERS =
       Set.of(" sender-1 CONFIRMED ", " sender-2 CONFIRMED ", " HANDLED ");
 
   private final Process process;
   private final Path folder;
-  private final Set<String> working = new HashSet<>();
-  private long position;
-  private long confirmed;
+  private final Set<String> seenMarkers = new HashSet<>();
+  private long ledgerOffset;
+  private long confirmedCount;
 
   Proof(String program, String broker, String database, int rate, int batch, Path folder)
       throws IOException {
@@ -49,7 +49,7 @@ final class Proof {
                 "--out=" + folder)
             .inheritIO()
             .start();
-    Runtime.getRuntime().addShutdownHook(new Thread(this::kill));
+    Runtime.getRuntime().addShutdownHook(new Thread(this::killWithChildren));
   }
 
   /**
@@ -62,15 +62,19 @@ final class Proof {
                     name ->
                         Fault.kill(
                             name,
-                            () -> child(name).ifPresent(ProcessHandle::destroyForcibly),
+                            () -> awaitChildProcess(name).ifPresent(ProcessHandle::destroyForcibly),
                             () -> {})),
             Stream.of("sender-2", "member-2")
                 .map(
                     name ->
                         Fault.freeze(
                             name,
-                            () -> child(name).ifPresent(child -> Signals.stop(child.pid())),
-                            () -> child(name).ifPresent(child -> Signals.resume(child.pid())))))
+                            () ->
+                                awaitChildProcess(name)
+                                    .ifPresent(child -> Signals.stop(child.pid())),
+                            () ->
+                                awaitChildProcess(name)
+                                    .ifPresent(child -> Signals.resume(child.pid())))))
         .toList();
   }
 
@@ -78,7 +82,7 @@ final class Proof {
    * Finds a child process by name, and waits if it is being restarted; empty if the command has
    * ended.
    */
-  private Optional<ProcessHandle> child(String name) {
+  private Optional<ProcessHandle> awaitChildProcess(String name) {
     do {
       Optional<ProcessHandle> found =
           process
@@ -88,16 +92,16 @@ final class Proof {
       if (found.isPresent()) {
         return found;
       }
-    } while (runsFor(TICK));
+    } while (waitWhileRunning(POLL_INTERVAL));
     return Optional.empty();
   }
 
-  void note(String text) throws IOException {
+  void appendNote(String text) throws IOException {
     Files.writeString(folder.resolve("notes.txt"), text + "\n", StandardOpenOption.APPEND);
   }
 
   /** Waits for this time, but returns false as soon as {@code bowline prove} has ended. */
-  boolean runsFor(Duration time) {
+  boolean waitWhileRunning(Duration time) {
     return process
         .onExit()
         .completeOnTimeout(process, time.toMillis(), TimeUnit.MILLISECONDS)
@@ -113,31 +117,32 @@ final class Proof {
    */
   boolean awaitTraffic(long total) throws IOException {
     do {
-      follow();
-      working.clear();
+      readNewLedgerLines();
+      seenMarkers.clear();
       long since = System.nanoTime();
-      while (!working.containsAll(TRAFFIC)) {
-        if (!runsFor(TICK) || System.nanoTime() - since > LONGEST_SILENCE.toNanos()) {
+      while (!seenMarkers.containsAll(TRAFFIC_MARKERS)) {
+        if (!waitWhileRunning(POLL_INTERVAL)
+            || System.nanoTime() - since > LONGEST_SILENCE.toNanos()) {
           return false;
         }
-        follow();
+        readNewLedgerLines();
       }
-    } while (confirmed < total);
+    } while (confirmedCount < total);
     return true;
   }
 
-  private void follow() throws IOException {
+  private void readNewLedgerLines() throws IOException {
     Path ledger = folder.resolve("ledger.txt");
     if (!Files.exists(ledger)) {
       return;
     }
     try (InputStream in = Files.newInputStream(ledger)) {
-      in.skipNBytes(position);
+      in.skipNBytes(ledgerOffset);
       String added = new String(in.readAllBytes(), US_ASCII);
       String whole = added.substring(0, added.lastIndexOf('\n') + 1);
-      position += whole.length();
-      confirmed += whole.lines().filter(line -> line.contains(" CONFIRMED ")).count();
-      TRAFFIC.stream().filter(whole::contains).forEach(working::add);
+      ledgerOffset += whole.length();
+      confirmedCount += whole.lines().filter(line -> line.contains(" CONFIRMED ")).count();
+      TRAFFIC_MARKERS.stream().filter(whole::contains).forEach(seenMarkers::add);
     }
   }
 
@@ -148,7 +153,7 @@ final class Proof {
   }
 
   /** After Ctrl-C the servers are gone, so nothing is left to check. */
-  private void kill() {
+  private void killWithChildren() {
     List<ProcessHandle> children = process.children().toList();
     process.destroyForcibly();
     children.forEach(ProcessHandle::destroyForcibly);

@@ -38,20 +38,20 @@ public final class DurableProducer implements AutoCloseable {
   /**
    * The longest pause between two attempts to connect to a broker that was not reached yet: 5 s.
    */
-  public static final Duration CONNECTS_AT_LEAST_EVERY = LateStart.TRIED_AT_LEAST_EVERY;
+  public static final Duration CONNECTS_AT_LEAST_EVERY = LateStart.MAX_RETRY_DELAY;
 
   private final H2File file;
   private final JdbcOutbox outbox;
-  private final BrokerLink link;
+  private final BrokerLink brokerLink;
   private final DurableWriter writer;
   private final Telemetry telemetry;
 
   DurableProducer(
-      H2File file, JdbcOutbox outbox, BrokerLink link, boolean forced, Telemetry telemetry) {
+      H2File file, JdbcOutbox outbox, BrokerLink brokerLink, boolean forced, Telemetry telemetry) {
     this.telemetry = telemetry;
     this.file = file;
     this.outbox = outbox;
-    this.link = link;
+    this.brokerLink = brokerLink;
     this.writer = new DurableWriter(file, outbox, forced);
   }
 
@@ -85,7 +85,7 @@ public final class DurableProducer implements AutoCloseable {
    * @return their ids
    */
   public List<String> send(List<Message> messages) {
-    return AppendObservations.around(telemetry, List.copyOf(messages), writer::store);
+    return AppendObservations.observeAppend(telemetry, List.copyOf(messages), writer::store);
   }
 
   /** How many messages wait, and for how long. */
@@ -100,12 +100,12 @@ public final class DurableProducer implements AutoCloseable {
 
   /** The relay, for its health; empty until the broker was reached for the first time. */
   public Optional<OutboxRelay> relay() {
-    return link.relay();
+    return brokerLink.relay();
   }
 
   /** Connects to the broker at once, and calls {@link OutboxRelay#retryNow}. */
   public void retryNow() {
-    link.retryNow();
+    brokerLink.retryNow();
   }
 
   /**
@@ -114,7 +114,7 @@ public final class DurableProducer implements AutoCloseable {
    */
   @Override
   public void close() {
-    link.close();
+    brokerLink.close();
     writer.close();
     file.close();
   }

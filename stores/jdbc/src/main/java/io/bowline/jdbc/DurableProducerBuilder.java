@@ -17,18 +17,18 @@ import java.util.function.Supplier;
 /** Settings of a {@link DurableProducer}, each with a safe default. Not thread-safe. */
 public final class DurableProducerBuilder {
   /** The name of the only outbox in the file. */
-  private static final String OUTBOX = "durable";
+  private static final String OUTBOX_NAME = "durable";
 
   private final Path path;
   private final String source;
   private long maxPending = JdbcOutbox.DEFAULT_MAX_PENDING;
-  private Duration kept = Duration.ZERO;
-  private boolean forced = true;
+  private Duration sentRetention = Duration.ZERO;
+  private boolean syncsToDisk = true;
   private Telemetry telemetry = Telemetry.NONE;
 
   DurableProducerBuilder(Path path, String source) {
     this.path = Objects.requireNonNull(path);
-    this.source = Names.required("source", source);
+    this.source = Names.requireNonBlank("source", source);
   }
 
   /**
@@ -38,7 +38,7 @@ public final class DurableProducerBuilder {
    * the machine may lose the last seconds.
    */
   public DurableProducerBuilder forced(boolean toTheDisk) {
-    this.forced = toTheDisk;
+    this.syncsToDisk = toTheDisk;
     return this;
   }
 
@@ -49,7 +49,7 @@ public final class DurableProducerBuilder {
    * @throws IllegalArgumentException unless it is at least 1 and at most 10,000,000
    */
   public DurableProducerBuilder maxPending(long messages) {
-    OutboxBound.check(messages);
+    OutboxBound.checkLimit(messages);
     this.maxPending = messages;
     return this;
   }
@@ -74,7 +74,7 @@ public final class DurableProducerBuilder {
     if (atLeast.isNegative() || atLeast.isZero()) {
       throw new IllegalArgumentException("keepSent is above 0, but it was " + atLeast);
     }
-    this.kept = atLeast;
+    this.sentRetention = atLeast;
     return this;
   }
 
@@ -98,18 +98,19 @@ public final class DurableProducerBuilder {
    */
   public DurableProducer open(Supplier<Bowline> broker) {
     Objects.requireNonNull(broker);
-    H2File file = new H2File(path, H2File.DRIVER);
+    H2File file = new H2File(path, H2File.DRIVER_CLASS_NAME);
     try {
       JdbcSchema.of(file).create();
-      JdbcOutbox outbox = JdbcOutbox.in(file, OUTBOX).keySequences(source).maxPending(maxPending);
-      JdbcOutbox keeping = kept.isZero() ? outbox : outbox.keepSent(kept);
+      JdbcOutbox outbox =
+          JdbcOutbox.in(file, OUTBOX_NAME).keySequences(source).maxPending(maxPending);
+      JdbcOutbox keeping = sentRetention.isZero() ? outbox : outbox.keepSent(sentRetention);
       // Any leases belong to an earlier process, which no longer has the file.
       keeping.freeLanes();
       BrokerLink link = new BrokerLink(keeping, source, broker);
-      return new DurableProducer(file, keeping, link, forced, telemetry);
+      return new DurableProducer(file, keeping, link, syncsToDisk, telemetry);
     } catch (RuntimeException failure) {
       file.close();
-      throw FileDamage.reported(path, failure);
+      throw FileDamage.translateOpenFailure(path, failure);
     }
   }
 }

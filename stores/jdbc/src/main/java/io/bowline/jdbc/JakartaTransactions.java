@@ -61,7 +61,7 @@ public final class JakartaTransactions implements ManagedTransactions {
    * transaction.
    */
   public DataSource outside() {
-    return database.outside();
+    return database.suspendingDataSource();
   }
 
   JtaOutbox forOutbox() {

@@ -39,17 +39,18 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
 
   private static final String TABLE = "bowline_attempt";
 
-  private static final String COUNT =
+  private static final String INCREMENT_ATTEMPTS =
       "update " + TABLE + " set attempts = attempts + 1, touched_at = %s where message_key = ?";
-  private static final String FIRST =
+  private static final String INSERT_FIRST_ATTEMPT =
       "insert into "
           + TABLE
           + " (message_key, topic, group_name, message_id, attempts, touched_at)"
           + " values (?, ?, ?, ?, 1, %s)";
-  private static final String COUNTED = "select attempts from " + TABLE + " where message_key = ?";
-  private static final String FORGIVE =
+  private static final String SELECT_ATTEMPTS =
+      "select attempts from " + TABLE + " where message_key = ?";
+  private static final String DECREMENT_ATTEMPTS =
       "update " + TABLE + " set attempts = attempts - 1 where message_key = ? and attempts > 0";
-  private static final String CLEAR = "delete from " + TABLE + " where message_key = ?";
+  private static final String DELETE_ATTEMPTS = "delete from " + TABLE + " where message_key = ?";
 
   private final Transactions transactions;
   private final Sweep sweep;
@@ -58,9 +59,9 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
   private JdbcAttemptStore(DataSource database) {
     String columns = "message_key, topic, group_name, message_id, attempts, touched_at";
     transactions = new Transactions(database, new Table(TABLE, columns));
-    AgedRows rows = AgedRows.of(TABLE, Time.timestamp("touched_at"), "message_key");
+    AgedRows rows = AgedRows.of(TABLE, Time.timestampColumn("touched_at"), "message_key");
     sweep = new Sweep(transactions, rows, KEPT, DROPPED_AT_ONCE);
-    purge = new Purge().add(TABLE, sweep);
+    purge = new Purge().addTask(TABLE, sweep);
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -68,25 +69,25 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
     return new JdbcAttemptStore(database);
   }
 
-  private static byte[] key(AttemptKey message) {
+  private static byte[] rowKey(AttemptKey message) {
     return RowKey.of(message.topic(), message.group(), message.messageId());
   }
 
   @Override
   public List<Integer> begin(List<AttemptKey> messages) {
-    List<byte[]> keys = messages.stream().map(JdbcAttemptStore::key).toList();
-    List<Integer> order = RowKey.ascending(keys);
+    List<byte[]> keys = messages.stream().map(JdbcAttemptStore::rowKey).toList();
+    List<Integer> order = RowKey.indexesInLockOrder(keys);
     List<Integer> counts =
         transactions.run(
             "Counting attempts at " + messages.size() + " messages",
             transaction -> {
               Integer[] counted = new Integer[messages.size()];
               for (int at : order) {
-                counted[at] = count(transaction, messages.get(at), keys.get(at));
+                counted[at] = countAttempt(transaction, messages.get(at), keys.get(at));
               }
               return List.of(counted);
             });
-    purge.used();
+    purge.startPassIfDue();
     return counts;
   }
 
@@ -94,37 +95,39 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
    * Counts an attempt and returns the new count. If another transaction inserts the message's row
    * at the same time, this transaction is repeated.
    */
-  private static int count(Transaction transaction, AttemptKey message, byte[] key)
+  private static int countAttempt(Transaction transaction, AttemptKey message, byte[] key)
       throws SQLException {
-    String now = transaction.dialect().now();
-    if (transaction.update(COUNT.formatted(now), key) > 0) {
-      return transaction.first(COUNTED, row -> row.getInt(1), key).orElse(1);
+    String now = transaction.dialect().nowTimestampSql();
+    if (transaction.update(INCREMENT_ATTEMPTS.formatted(now), key) > 0) {
+      return transaction.queryFirst(SELECT_ATTEMPTS, row -> row.getInt(1), key).orElse(1);
     }
     transaction.update(
-        FIRST.formatted(now),
+        INSERT_FIRST_ATTEMPT.formatted(now),
         key,
-        RowKey.shown(message.topic()),
-        RowKey.shown(message.group()),
-        RowKey.shown(message.messageId()));
+        RowKey.truncateName(message.topic()),
+        RowKey.truncateName(message.group()),
+        RowKey.truncateName(message.messageId()));
     return 1;
   }
 
   @Override
   public void forgive(List<AttemptKey> messages) {
-    change("Uncounting attempts at ", FORGIVE, messages);
+    executeForEachMessage("Uncounting attempts at ", DECREMENT_ATTEMPTS, messages);
   }
 
   @Override
   public void clear(List<AttemptKey> messages) {
-    change("Clearing attempts at ", CLEAR, messages);
+    executeForEachMessage("Clearing attempts at ", DELETE_ATTEMPTS, messages);
   }
 
-  private void change(String what, String sql, List<AttemptKey> messages) {
-    List<byte[]> keys = messages.stream().map(JdbcAttemptStore::key).toList();
+  private void executeForEachMessage(
+      String descriptionPrefix, String sql, List<AttemptKey> messages) {
+    List<byte[]> keys = messages.stream().map(JdbcAttemptStore::rowKey).toList();
     transactions.run(
-        what + messages.size() + " messages",
+        descriptionPrefix + messages.size() + " messages",
         transaction -> {
-          transaction.batch(sql, RowKey.ascending(keys), at -> List.of(keys.get(at)));
+          transaction.executeBatch(
+              sql, RowKey.indexesInLockOrder(keys), at -> List.of(keys.get(at)));
           return true;
         });
   }
@@ -137,7 +140,7 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
    * @param untouched longer than a message may wait for its next delivery
    */
   public int drop(Duration untouched) {
-    return (int) sweep.all(untouched);
+    return (int) sweep.deleteOlderThan(untouched);
   }
 
   /**

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records processed messages in the table {@code bowline_dedupe} ({@link JdbcSchema}). Leases are
- * measured by the database's clock. Rows that are older than {@link #remembers} are deleted in the
+ * measured by the database's clock. Rows that are older than {@link #retention} are deleted in the
  * background while the store is in use, {@value #DROPPED_AT_ONCE} at a time. A store deletes only
  * rows of the groups that use it, so each group of each topic may have another time. Thread-safe.
  *
@@ -54,30 +54,30 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   public static final int DROPPED_AT_ONCE = 100;
 
   /** Marks the claim tokens of those versions of Bowline that support derived ids. */
-  private static final String TOKEN = "v2-";
+  private static final String TOKEN_PREFIX = "v2-";
 
   private final Transactions transactions;
   private final Duration lease;
-  private final Duration remembers;
+  private final Duration retention;
 
   /** One entry for each topic and group that has used this store. */
-  private final Map<Group, Sweep> sweeps = new ConcurrentHashMap<>();
+  private final Map<Group, Sweep> sweepsByGroup = new ConcurrentHashMap<>();
 
-  private final Sweep withoutRange;
+  private final Sweep sweepWithoutRange;
   private final Purge purge = new Purge();
 
   private record Group(String topic, String name) {}
 
-  private JdbcDedupeStore(Transactions transactions, Duration lease, Duration remembers) {
+  private JdbcDedupeStore(Transactions transactions, Duration lease, Duration retention) {
     this.transactions = transactions;
     this.lease = lease;
-    this.remembers = remembers;
-    this.withoutRange = sweep(DedupeRows.withoutRange());
+    this.retention = retention;
+    this.sweepWithoutRange = addSweep(DedupeRows.rowsWithoutRange());
   }
 
   /** A store in this database, which is not used before the first call. */
   public static JdbcDedupeStore in(DataSource database) {
-    Transactions transactions = new Transactions(database, DedupeRows.CHECKED);
+    Transactions transactions = new Transactions(database, DedupeRows.REQUIRED_TABLE);
     return new JdbcDedupeStore(transactions, DEFAULT_LEASE, DEFAULT_REMEMBERS);
   }
 
@@ -89,7 +89,8 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
   public JdbcDedupeStore lease(Duration other) {
-    return new JdbcDedupeStore(transactions, Durations.atLeastOneMilli("lease", other), remembers);
+    return new JdbcDedupeStore(
+        transactions, Durations.requireAtLeastOneMilli("lease", other), retention);
   }
 
   /**
@@ -99,7 +100,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    */
   public JdbcDedupeStore remembers(Duration other) {
     return new JdbcDedupeStore(
-        transactions, lease, Durations.atLeastOneMilli("time to remember", other));
+        transactions, lease, Durations.requireAtLeastOneMilli("time to remember", other));
   }
 
   @Override
@@ -109,63 +110,65 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
 
   @Override
   public Duration remembers() {
-    return remembers;
+    return retention;
   }
 
   @Override
   public String memory() {
-    return "table " + DedupeRows.TABLE;
+    return "table " + DedupeRows.TABLE_NAME;
   }
 
   @Override
   public Answer claim(DedupeKey message) {
-    serve(message);
-    purge.throttle(1);
-    Claim claim = new Claim(message, LeaseOwner.stored(TOKEN + UUID.randomUUID(), lease));
+    addGroupToPurge(message);
+    purge.throttleWriter(1);
+    Claim claim =
+        new Claim(message, LeaseOwner.formatWithLength(TOKEN_PREFIX + UUID.randomUUID(), lease));
     return transactions.run(
         "Claiming " + message,
         transaction -> {
           DedupeRows rows = new DedupeRows(transaction);
-          Optional<Found> earlier = earlierRow(rows, message);
+          Optional<Found> earlier = findLegacyRow(rows, message);
           if (earlier.isPresent()) {
-            return answer(earlier);
+            return toAnswer(earlier);
           }
-          if (rows.claimedNew(claim, lease)) {
+          if (rows.tryClaimNew(claim, lease)) {
             return new Answer.Mine(claim);
           }
-          Optional<Found> found = rows.found(message);
+          Optional<Found> found = rows.findRow(message);
           if (found.filter(Found::isExpired).isEmpty()) {
             if (found.isPresent()) {
-              rows.shorten(message, found.get());
+              rows.shortenOverlongLease(message, found.get());
             }
-            return answer(found);
+            return toAnswer(found);
           }
-          return rows.takenOver(claim, lease)
+          return rows.tryTakeOver(claim, lease)
               ? new Answer.Mine(claim)
-              : answer(rows.found(message));
+              : toAnswer(rows.findRow(message));
         });
   }
 
   /** The valid row that an earlier version wrote for a message with a derived id. */
-  private static Optional<Found> earlierRow(DedupeRows rows, DedupeKey message)
+  private static Optional<Found> findLegacyRow(DedupeRows rows, DedupeKey message)
       throws SQLException {
-    DerivedId id = DerivedId.in(message.messageId()).orElse(null);
+    DerivedId id = DerivedId.parse(message.messageId()).orElse(null);
     if (id == null) {
       return Optional.empty();
     }
-    return rows.found(new DedupeKey(message.topic(), message.group(), id.base()))
-        .filter(row -> !row.token().startsWith(TOKEN) && !row.isExpired())
-        .filter(row -> !row.done() || !id.isNewerThan(row.until()));
+    return rows.findRow(new DedupeKey(message.topic(), message.group(), id.base()))
+        .filter(row -> !row.token().startsWith(TOKEN_PREFIX) && !row.isExpired())
+        .filter(row -> !row.done() || !id.isNewerThan(row.untilMillis()));
   }
 
   /**
    * Answers a claim that failed. If the row is gone, the message was released during this call, and
    * the next call may claim it.
    */
-  private static Answer answer(Optional<Found> found) {
+  private static Answer toAnswer(Optional<Found> found) {
     return found.isPresent() && found.get().done()
         ? new Answer.Done()
-        : new Answer.Busy(Duration.ofMillis(Math.max(0, found.map(Found::left).orElse(0L))));
+        : new Answer.Busy(
+            Duration.ofMillis(Math.max(0, found.map(Found::leaseLeftMillis).orElse(0L))));
   }
 
   @Override
@@ -175,13 +178,13 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     }
     Comparator<Claim> byKey =
         (one, other) ->
-            Arrays.compare(DedupeRows.key(one.message()), DedupeRows.key(other.message()));
+            Arrays.compare(DedupeRows.rowKey(one.message()), DedupeRows.rowKey(other.message()));
     // A fixed lock order prevents deadlocks.
     List<Claim> ordered = claims.stream().sorted(byKey).toList();
     transactions.run(
         "Extending " + claims.size() + " claims",
         transaction -> {
-          new DedupeRows(transaction).extend(ordered, lease);
+          new DedupeRows(transaction).extendLeases(ordered, lease);
           return claims.size();
         });
   }
@@ -191,9 +194,9 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     boolean ours =
         transactions.run(
             "Recording as processed " + claim.message(),
-            transaction -> new DedupeRows(transaction).done(claim));
-    serve(claim.message());
-    purge.used();
+            transaction -> new DedupeRows(transaction).markProcessed(claim));
+    addGroupToPurge(claim.message());
+    purge.startPassIfDue();
     return ours;
   }
 
@@ -208,48 +211,49 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   }
 
   /** The purge covers the group of this message from now on. */
-  private void serve(DedupeKey message) {
-    sweeps.computeIfAbsent(
+  private void addGroupToPurge(DedupeKey message) {
+    sweepsByGroup.computeIfAbsent(
         new Group(message.topic(), message.group()),
         group -> {
-          String owner = AgedRows.owner(group.topic, group.name);
-          Sweep sweep = sweep(DedupeRows.processed(group.topic, group.name));
-          sweep.own(owner);
-          withoutRange.own(owner);
+          String owner = AgedRows.ownerKeyOf(group.topic, group.name);
+          Sweep sweep = addSweep(DedupeRows.processedRowsOf(group.topic, group.name));
+          sweep.addOwner(owner);
+          sweepWithoutRange.addOwner(owner);
           return sweep;
         });
   }
 
-  private Sweep sweep(AgedRows rows) {
-    Sweep sweep = new Sweep(transactions, rows, remembers, DROPPED_AT_ONCE);
-    purge.add(DedupeRows.TABLE, sweep);
+  private Sweep addSweep(AgedRows rows) {
+    Sweep sweep = new Sweep(transactions, rows, retention, DROPPED_AT_ONCE);
+    purge.addTask(DedupeRows.TABLE_NAME, sweep);
     return sweep;
   }
 
   /**
-   * Deletes the messages that are older than this store {@link #remembers}, {@value
+   * Deletes the messages that are older than this store {@link #retention}, {@value
    * #DROPPED_AT_ONCE} in a transaction, and returns their number. It does so for the groups that
    * have used this object, since others may remember for longer. Not necessary, since the store
    * deletes them in the background too; use it to do so at a quiet time.
    */
   public int drop() {
-    if (sweeps.isEmpty()) {
+    if (sweepsByGroup.isEmpty()) {
       log.warn(
           "drop() deletes nothing from table {}, because no group has used this dedupe store yet."
               + " Call it on the object that the consumer has",
-          DedupeRows.TABLE);
+          DedupeRows.TABLE_NAME);
       return 0;
     }
-    return drop(remembers);
+    return deleteOlderThan(retention);
   }
 
   /**
    * Deletes the messages above this age of the groups that have used this store, and returns their
    * number.
    */
-  int drop(Duration past) {
+  int deleteOlderThan(Duration age) {
     return (int)
-        (withoutRange.all(past) + sweeps.values().stream().mapToLong(own -> own.all(past)).sum());
+        (sweepWithoutRange.deleteOlderThan(age)
+            + sweepsByGroup.values().stream().mapToLong(own -> own.deleteOlderThan(age)).sum());
   }
 
   /**

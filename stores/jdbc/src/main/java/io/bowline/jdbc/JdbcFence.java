@@ -33,16 +33,16 @@ public final class JdbcFence {
   /** The default {@link #lockTimeout}: 20 s. */
   public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
 
-  private static final String PASS =
+  private static final String RAISE_TOKEN =
       "update bowline_fence set token = ?, touched_at = %s where fence_key = ? and token <= ?";
-  private static final String FIRST =
+  private static final String INSERT_FENCE =
       "insert into bowline_fence (fence_key, name, token, touched_at) values (?, ?, ?, %s)";
-  private static final String SEEN = "select token from bowline_fence where fence_key = ?";
+  private static final String SELECT_TOKEN = "select token from bowline_fence where fence_key = ?";
 
   private final String realm;
   private final LockWait lockWait;
   private volatile @Nullable Dialect dialect;
-  private volatile boolean checked;
+  private volatile boolean safetyChecked;
 
   private JdbcFence(String realm, Duration lockTimeout) {
     this.realm = realm;
@@ -57,7 +57,7 @@ public final class JdbcFence {
    * @throws IllegalArgumentException if it is blank
    */
   public static JdbcFence of(String realm) {
-    return new JdbcFence(Names.required("realm of a fence", realm), DEFAULT_LOCK_TIMEOUT);
+    return new JdbcFence(Names.requireNonBlank("realm of a fence", realm), DEFAULT_LOCK_TIMEOUT);
   }
 
   /**
@@ -92,41 +92,45 @@ public final class JdbcFence {
               + " transaction; call setAutoCommit(false) first");
     }
     byte[] key = RowKey.of(realm, lock.name());
-    Dialect known = dialect(business);
+    Dialect known = detectDialect(business);
     Supplier<String> what = () -> "Passing the fence " + realm + " under lock " + lock.name();
-    if (!lockWait.run(business, known, what, t -> passed(t, key, lock))) {
+    if (!lockWait.runWithLockTimeout(business, known, what, t -> tryRaiseFence(t, key, lock))) {
       throw new FencedOff(
           ("Writing under lock %s with token %d is refused, because token %s was used since. The"
                   + " holder has lost the lock without noticing: roll this transaction back")
               .formatted(
-                  lock.name(), lock.token(), seen(new Transaction(business, known), SEEN, key)));
+                  lock.name(),
+                  lock.token(),
+                  readTokenText(new Transaction(business, known), SELECT_TOKEN, key)));
     }
     // After the lock wait, since an earlier read could pin an older snapshot.
-    if (!checked) {
-      UnsafeDatabase.check(business, known, List.of("bowline_fence"));
-      checked = true;
+    if (!safetyChecked) {
+      UnsafeDatabase.checkSettings(business, known, List.of("bowline_fence"));
+      safetyChecked = true;
     }
   }
 
-  private boolean passed(Transaction business, byte[] key, HeldLock lock) throws SQLException {
-    Optional<String> raise = business.dialect().raiseFence();
+  private boolean tryRaiseFence(Transaction business, byte[] key, HeldLock lock)
+      throws SQLException {
+    Optional<String> raise = business.dialect().raiseFenceSql();
     long token = lock.token();
-    String shown = RowKey.shown(realm + ": " + lock.name());
+    String shown = RowKey.truncateName(realm + ": " + lock.name());
     if (raise.isPresent()) {
-      business.update(business.onLatestRows(raise.get()), key, shown, token);
+      business.update(business.withoutSnapshotCheck(raise.get()), key, shown, token);
       // At REPEATABLE READ only a locking read returns the newest token.
-      return seen(business, business.onLatestRows(SEEN + " for update"), key)
+      return readTokenText(
+              business, business.withoutSnapshotCheck(SELECT_TOKEN + " for update"), key)
           .equals(Long.toString(token));
     }
-    String now = business.dialect().now();
-    if (business.update(PASS.formatted(now), token, key, token) > 0) {
+    String now = business.dialect().nowTimestampSql();
+    if (business.update(RAISE_TOKEN.formatted(now), token, key, token) > 0) {
       return true;
     }
-    business.insertIfAbsent(FIRST.formatted(now), key, shown, token);
-    return business.update(PASS.formatted(now), token, key, token) > 0;
+    business.insertIfAbsent(INSERT_FENCE.formatted(now), key, shown, token);
+    return business.update(RAISE_TOKEN.formatted(now), token, key, token) > 0;
   }
 
-  private Dialect dialect(Connection business) throws SQLException {
+  private Dialect detectDialect(Connection business) throws SQLException {
     Dialect known = dialect;
     if (known == null) {
       known = Dialects.of(business.getMetaData()).forSession(business);
@@ -135,9 +139,9 @@ public final class JdbcFence {
     return known;
   }
 
-  private String seen(Transaction business, String question, byte[] key) throws SQLException {
+  private String readTokenText(Transaction business, String query, byte[] key) throws SQLException {
     return business
-        .first(question, row -> Long.toString(row.getLong(1)), key)
+        .queryFirst(query, row -> Long.toString(row.getLong(1)), key)
         .orElse("a higher one");
   }
 }

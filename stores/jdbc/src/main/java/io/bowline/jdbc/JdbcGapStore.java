@@ -43,49 +43,52 @@ import javax.sql.DataSource;
 @SuppressWarnings("exports") // placements are for Bowline's own modules
 public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Source {
   /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
-  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CLOSED;
+  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
 
-  private static final String LANES = "bowline_gap_lane";
-  private static final String CHAINS = "bowline_gap_chain";
+  private static final String LANE_TABLE = "bowline_gap_lane";
+  private static final String CHAIN_TABLE = "bowline_gap_chain";
 
   /**
    * Precedes the name of the group in a lane that serves as an index: it has a row for each chain
    * that was saved with missing numbers. The row may be outdated until the next claim.
    */
-  private static final String OPEN = "bowline-open:";
+  private static final String INDEX_GROUP_PREFIX = "bowline-open:";
 
   /**
    * Stays below 1,000, since MariaDB turns a list of that many values into a join, which may lock
    * other rows.
    */
-  private static final int LOCKED_AT_ONCE = 512;
+  private static final int MAX_LANES_PER_SAVE = 512;
 
-  private static final String LOCK =
-      "select claim from " + LANES + " where lane_key = ? for update";
-  private static final String LOCK_ALL =
+  private static final String LOCK_LANE =
+      "select claim from " + LANE_TABLE + " where lane_key = ? for update";
+  private static final String LOCK_LANES =
       "select lane_key, claim from "
-          + LANES
+          + LANE_TABLE
           + " where lane_key in (%s) order by lane_key for update";
-  private static final String FIRST_CLAIM =
-      "insert into " + LANES + " (lane_key, topic, group_name, lane, claim) values (?, ?, ?, ?, 1)";
-  private static final String NEXT_CLAIM = "update " + LANES + " set claim = ? where lane_key = ?";
-  private static final String OF_LANE =
-      "select state from " + CHAINS + " where lane_key = ? order by saved_at desc, chain_key";
-  private static final String KEYS_OF_LANE =
-      "select chain_key from " + CHAINS + " where lane_key = ?";
-  private static final String SOME =
-      "select state from " + CHAINS + " where lane_key = ? and chain_key in (%s)";
-  private static final String FORGET =
-      "delete from " + CHAINS + " where lane_key = ? and chain_key in (%s)";
-  private static final String OF_GROUP =
+  private static final String INSERT_FIRST_CLAIM =
+      "insert into "
+          + LANE_TABLE
+          + " (lane_key, topic, group_name, lane, claim) values (?, ?, ?, ?, 1)";
+  private static final String UPDATE_CLAIM =
+      "update " + LANE_TABLE + " set claim = ? where lane_key = ?";
+  private static final String SELECT_CHAINS_OF_LANE =
+      "select state from " + CHAIN_TABLE + " where lane_key = ? order by saved_at desc, chain_key";
+  private static final String SELECT_CHAIN_KEYS =
+      "select chain_key from " + CHAIN_TABLE + " where lane_key = ?";
+  private static final String SELECT_CHAINS_BY_KEY =
+      "select state from " + CHAIN_TABLE + " where lane_key = ? and chain_key in (%s)";
+  private static final String DELETE_CHAINS =
+      "delete from " + CHAIN_TABLE + " where lane_key = ? and chain_key in (%s)";
+  private static final String SELECT_CHAINS_OF_GROUP =
       "select l.lane_key, l.lane, c.state from "
-          + LANES
+          + LANE_TABLE
           + " l join "
-          + CHAINS
+          + CHAIN_TABLE
           + " c on c.lane_key = l.lane_key where l.topic = ? and l.group_name = ?";
 
-  private static final List<String> KEYS = List.of("lane_key", "chain_key");
-  private static final List<String> OTHERS = List.of("source", "epoch", "state", "saved_at");
+  private static final List<String> KEY_COLUMNS = List.of("lane_key", "chain_key");
+  private static final List<String> VALUE_COLUMNS = List.of("source", "epoch", "state", "saved_at");
 
   private final Transactions transactions;
   private final PlacementStore placements;
@@ -95,8 +98,8 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     transactions =
         new Transactions(
             database,
-            new Table(LANES, "lane_key, topic, group_name, lane, claim"),
-            new Table(CHAINS, "lane_key, chain_key, source, epoch, state, saved_at"));
+            new Table(LANE_TABLE, "lane_key, topic, group_name, lane, claim"),
+            new Table(CHAIN_TABLE, "lane_key, chain_key, source, epoch, state, saved_at"));
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -108,7 +111,8 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   public Claim claim(GroupLane lane) {
     return transactions.run(
         "Claiming " + lane,
-        transaction -> new Claim(lane, nextClaim(transaction, lane), trimmed(transaction, lane)));
+        transaction ->
+            new Claim(lane, incrementClaim(transaction, lane), deleteOldChains(transaction, lane)));
   }
 
   @Override
@@ -116,12 +120,18 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     return transactions.run(
         "Claiming " + lane,
         transaction -> {
-          long number = nextClaim(transaction, lane);
-          Set<ByteBuffer> indexed = indexed(transaction, lane);
+          long number = incrementClaim(transaction, lane);
+          Set<ByteBuffer> indexed = readIndexedKeys(transaction, lane);
           Set<ByteBuffer> keys = new HashSet<>(indexed);
-          wanted.forEach(chain -> keys.add(ByteBuffer.wrap(key(chain.source(), chain.epoch()))));
+          wanted.forEach(
+              chain -> keys.add(ByteBuffer.wrap(chainKey(chain.source(), chain.epoch()))));
           List<ChainState> chains =
-              IdList.list(transaction, SOME, JdbcGapStore::state, arrays(keys), key(lane));
+              IdList.queryInParts(
+                  transaction,
+                  SELECT_CHAINS_BY_KEY,
+                  JdbcGapStore::readChainState,
+                  toByteArrays(keys),
+                  laneKey(lane));
           updateIndex(transaction, lane, indexed, chains);
           return new Claim(lane, number, chains);
         });
@@ -129,15 +139,15 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
 
   @Override
   public Optional<ChainState> find(Gap.Chain chain) {
-    byte[] lane = key(new GroupLane(chain.topic(), chain.group(), chain.lane()));
+    byte[] lane = laneKey(new GroupLane(chain.topic(), chain.group(), chain.lane()));
     return transactions.run(
         "Reading " + chain,
         transaction ->
-            transaction.first(
-                SOME.formatted("?"),
-                JdbcGapStore::state,
+            transaction.queryFirst(
+                SELECT_CHAINS_BY_KEY.formatted("?"),
+                JdbcGapStore::readChainState,
                 lane,
-                key(chain.source(), chain.epoch())));
+                chainKey(chain.source(), chain.epoch())));
   }
 
   @Override
@@ -146,63 +156,70 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     transactions.run(
         "Removing old chains of " + lane,
         transaction ->
-            transaction.number(LOCK, key(lane)) == claim.number()
-                ? trimmed(transaction, lane)
+            transaction.queryLong(LOCK_LANE, laneKey(lane)) == claim.number()
+                ? deleteOldChains(transaction, lane)
                 : List.of());
   }
 
-  private static long nextClaim(Transaction transaction, GroupLane lane) throws SQLException {
-    long number = transaction.number(LOCK, key(lane)) + 1;
+  private static long incrementClaim(Transaction transaction, GroupLane lane) throws SQLException {
+    long number = transaction.queryLong(LOCK_LANE, laneKey(lane)) + 1;
     if (number == 1) {
       // If another transaction inserts the lane at the same time, this transaction is repeated.
-      transaction.update(FIRST_CLAIM, row(lane));
+      transaction.update(INSERT_FIRST_CLAIM, toLaneRow(lane));
     } else {
-      transaction.update(NEXT_CLAIM, number, key(lane));
+      transaction.update(UPDATE_CLAIM, number, laneKey(lane));
     }
     return number;
   }
 
-  private static Object[] row(GroupLane lane) {
+  private static Object[] toLaneRow(GroupLane lane) {
     return new Object[] {
-      key(lane), RowKey.shown(lane.topic()), RowKey.shown(lane.group()), lane.lane()
+      laneKey(lane),
+      RowKey.truncateName(lane.topic()),
+      RowKey.truncateName(lane.group()),
+      lane.lane()
     };
   }
 
-  private static byte[] key(GroupLane lane) {
+  private static byte[] laneKey(GroupLane lane) {
     return RowKey.of(lane.topic(), lane.group(), lane.lane());
   }
 
-  private static byte[] key(String source, long epoch) {
+  private static byte[] chainKey(String source, long epoch) {
     return RowKey.of(source, epoch);
   }
 
-  private static ChainState state(ResultSet row) throws SQLException {
+  private static ChainState readChainState(ResultSet row) throws SQLException {
     return ChainStateCodec.read(row.getBytes(1));
   }
 
   /** Deletes the old chains of a locked lane, and returns the others. */
-  private static List<ChainState> trimmed(Transaction transaction, GroupLane lane)
+  private static List<ChainState> deleteOldChains(Transaction transaction, GroupLane lane)
       throws SQLException {
-    List<ChainState> chains = transaction.list(OF_LANE, JdbcGapStore::state, key(lane));
-    Set<ChainState> surplus = ChainRetention.surplus(chains);
-    List<byte[]> keys = surplus.stream().map(chain -> key(chain.source(), chain.epoch())).toList();
-    IdList.update(transaction, FORGET, keys, key(lane));
+    List<ChainState> chains =
+        transaction.queryList(SELECT_CHAINS_OF_LANE, JdbcGapStore::readChainState, laneKey(lane));
+    Set<ChainState> surplus = ChainRetention.chainsToRemove(chains);
+    List<byte[]> keys =
+        surplus.stream().map(chain -> chainKey(chain.source(), chain.epoch())).toList();
+    IdList.updateInParts(transaction, DELETE_CHAINS, keys, laneKey(lane));
     chains.removeIf(surplus::contains);
-    if (chains.stream().anyMatch(ChainRetention::isOpen) || !surplus.isEmpty()) {
-      updateIndex(transaction, lane, indexed(transaction, lane), chains);
+    if (chains.stream().anyMatch(ChainRetention::hasMissingNumbers) || !surplus.isEmpty()) {
+      updateIndex(transaction, lane, readIndexedKeys(transaction, lane), chains);
     }
     return chains;
   }
 
-  private static GroupLane indexOf(GroupLane lane) {
-    return new GroupLane(lane.topic(), OPEN + lane.group(), lane.lane());
+  private static GroupLane indexLaneOf(GroupLane lane) {
+    return new GroupLane(lane.topic(), INDEX_GROUP_PREFIX + lane.group(), lane.lane());
   }
 
-  private static Set<ByteBuffer> indexed(Transaction transaction, GroupLane lane)
+  private static Set<ByteBuffer> readIndexedKeys(Transaction transaction, GroupLane lane)
       throws SQLException {
     return new HashSet<>(
-        transaction.list(
-            KEYS_OF_LANE, row -> ByteBuffer.wrap(row.getBytes(1)), key(indexOf(lane))));
+        transaction.queryList(
+            SELECT_CHAIN_KEYS,
+            row -> ByteBuffer.wrap(row.getBytes(1)),
+            laneKey(indexLaneOf(lane))));
   }
 
   /**
@@ -216,36 +233,41 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     Set<ByteBuffer> closed = new HashSet<>(indexed);
     List<ChainState> unlisted = new ArrayList<>();
     for (ChainState chain : chains) {
-      if (ChainRetention.isOpen(chain)
-          && !closed.remove(ByteBuffer.wrap(key(chain.source(), chain.epoch())))) {
+      if (ChainRetention.hasMissingNumbers(chain)
+          && !closed.remove(ByteBuffer.wrap(chainKey(chain.source(), chain.epoch())))) {
         unlisted.add(chain);
       }
     }
-    IdList.update(transaction, FORGET, arrays(closed), key(indexOf(lane)));
-    upsert(transaction, indexRows(transaction, lane, unlisted));
+    IdList.updateInParts(
+        transaction, DELETE_CHAINS, toByteArrays(closed), laneKey(indexLaneOf(lane)));
+    upsertChains(transaction, prepareIndexRows(transaction, lane, unlisted));
   }
 
   /** Returns an index row for each given chain that is open. Creates the index's lane if needed. */
-  private static List<List<?>> indexRows(
+  private static List<List<?>> prepareIndexRows(
       Transaction transaction, GroupLane lane, List<ChainState> chains) throws SQLException {
     List<List<?>> rows = new ArrayList<>();
     for (ChainState chain : chains) {
-      if (ChainRetention.isOpen(chain)) {
-        rows.add(row(key(indexOf(lane)), chain));
+      if (ChainRetention.hasMissingNumbers(chain)) {
+        rows.add(toChainRow(laneKey(indexLaneOf(lane)), chain));
       }
     }
-    if (!rows.isEmpty() && transaction.number(LOCK, key(indexOf(lane))) == 0) {
-      transaction.update(FIRST_CLAIM, row(indexOf(lane)));
+    if (!rows.isEmpty() && transaction.queryLong(LOCK_LANE, laneKey(indexLaneOf(lane))) == 0) {
+      transaction.update(INSERT_FIRST_CLAIM, toLaneRow(indexLaneOf(lane)));
     }
     return rows;
   }
 
-  private static List<byte[]> arrays(Set<ByteBuffer> keys) {
+  private static List<byte[]> toByteArrays(Set<ByteBuffer> keys) {
     return keys.stream().map(ByteBuffer::array).toList();
   }
 
-  private static void upsert(Transaction transaction, List<List<?>> rows) throws SQLException {
-    transaction.batch(transaction.dialect().upsert(CHAINS, KEYS, OTHERS), rows, values -> values);
+  private static void upsertChains(Transaction transaction, List<List<?>> rows)
+      throws SQLException {
+    transaction.executeBatch(
+        transaction.dialect().upsertSql(CHAIN_TABLE, KEY_COLUMNS, VALUE_COLUMNS),
+        rows,
+        values -> values);
   }
 
   @Override
@@ -256,19 +278,20 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   @Override
   public Set<GroupLane> saveAll(List<Change> changes) {
     Set<GroupLane> refused = new HashSet<>();
-    for (List<Change> some : IdList.parts(changes, LOCKED_AT_ONCE)) {
+    for (List<Change> some : IdList.partition(changes, MAX_LANES_PER_SAVE)) {
       String what = "Saving " + some.get(0).claim().lane() + (some.size() > 1 ? " and others" : "");
-      refused.addAll(transactions.run(what, transaction -> write(transaction, some)));
+      refused.addAll(transactions.run(what, transaction -> saveChanges(transaction, some)));
     }
     return refused;
   }
 
   /** Saves the changes whose claims are current, and returns the lanes that have another claim. */
-  private static Set<GroupLane> write(Transaction transaction, List<Change> changes)
+  private static Set<GroupLane> saveChanges(Transaction transaction, List<Change> changes)
       throws SQLException {
-    List<byte[]> keys = changes.stream().map(change -> key(change.claim().lane())).toList();
+    List<byte[]> keys = changes.stream().map(change -> laneKey(change.claim().lane())).toList();
     Map<ByteBuffer, Long> claims = new HashMap<>();
-    IdList.list(transaction, LOCK_ALL, row -> Map.entry(row.getBytes(1), row.getLong(2)), keys)
+    IdList.queryInParts(
+            transaction, LOCK_LANES, row -> Map.entry(row.getBytes(1), row.getLong(2)), keys)
         .forEach(row -> claims.put(ByteBuffer.wrap(row.getKey()), row.getValue()));
     Set<GroupLane> refused = new HashSet<>();
     List<List<?>> rows = new ArrayList<>();
@@ -279,18 +302,18 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
         refused.add(change.claim().lane());
         continue;
       }
-      change.chains().forEach(chain -> rows.add(row(key, chain)));
-      rows.addAll(indexRows(transaction, change.claim().lane(), change.chains()));
+      change.chains().forEach(chain -> rows.add(toChainRow(key, chain)));
+      rows.addAll(prepareIndexRows(transaction, change.claim().lane(), change.chains()));
     }
-    upsert(transaction, rows);
+    upsertChains(transaction, rows);
     return refused;
   }
 
-  private static List<?> row(byte[] key, ChainState chain) {
+  private static List<?> toChainRow(byte[] key, ChainState chain) {
     return List.of(
         key,
-        key(chain.source(), chain.epoch()),
-        RowKey.shown(chain.source()),
+        chainKey(chain.source(), chain.epoch()),
+        RowKey.truncateName(chain.source()),
         chain.epoch(),
         ChainStateCodec.write(chain));
   }
@@ -301,8 +324,9 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
         "Reading what group " + group + " has completed of " + topic,
         transaction -> {
           try (PreparedStatement select =
-              transaction.prepare(OF_GROUP, RowKey.shown(topic), RowKey.shown(group))) {
-            return lanes(select, topic, group);
+              transaction.prepare(
+                  SELECT_CHAINS_OF_GROUP, RowKey.truncateName(topic), RowKey.truncateName(group))) {
+            return readChainsByLane(select, topic, group);
           }
         });
   }
@@ -311,7 +335,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
    * Reads the chains of a group. Rows are matched by their lane keys, since stored names may be
    * truncated or equal only in the database's collation.
    */
-  private static Map<Integer, List<ChainState>> lanes(
+  private static Map<Integer, List<ChainState>> readChainsByLane(
       PreparedStatement select, String topic, String group) throws SQLException {
     Map<Integer, List<ChainState>> lanes = new HashMap<>();
     try (ResultSet row = select.executeQuery()) {

@@ -32,30 +32,31 @@ public final class JdbcIdBlocks implements IdBlocks {
   /** How many numbers a row of {@link #autoIncrement} stands for, and its largest block: 1,000. */
   public static final int NUMBERS_OF_A_ROW = 1_000;
 
-  private static final Table COUNTERS = new Table("bowline_id_counter", "name, last_number");
-  private static final Table HIGHS = new Table("bowline_id_high", "high, made_at");
-  private static final String ADD =
+  private static final Table COUNTER_TABLE = new Table("bowline_id_counter", "name, last_number");
+  private static final Table AUTO_INCREMENT_TABLE = new Table("bowline_id_high", "high, made_at");
+  private static final String ADVANCE_COUNTER =
       "update bowline_id_counter set last_number = last_number + ? where name = ?";
-  private static final String BEGIN =
+  private static final String INSERT_COUNTER =
       "insert into bowline_id_counter (name, last_number) values (?, ?)";
-  private static final String LAST = "select last_number from bowline_id_counter where name = ?";
-  private static final String NEW_ROW =
+  private static final String SELECT_LAST_NUMBER =
+      "select last_number from bowline_id_counter where name = ?";
+  private static final String INSERT_BLOCK_ROW =
       "insert into bowline_id_high (made_at) values (current_timestamp)";
-  private static final String OLD_ROWS = "delete from bowline_id_high where high < ?";
+  private static final String DELETE_OLD_ROWS = "delete from bowline_id_high where high < ?";
 
   /** After this many rows, older ones are deleted. */
-  private static final int ROWS_KEPT = 100;
+  private static final int ROWS_BETWEEN_CLEANUPS = 100;
 
   private final Transactions transactions;
-  private final Way way;
+  private final Way strategy;
 
   private interface Way {
-    IdBlock reserve(Transaction transaction, int most) throws SQLException;
+    IdBlock reserve(Transaction transaction, int maxNumbers) throws SQLException;
   }
 
-  private JdbcIdBlocks(Transactions transactions, Way way) {
+  private JdbcIdBlocks(Transactions transactions, Way strategy) {
     this.transactions = transactions;
-    this.way = way;
+    this.strategy = strategy;
   }
 
   /**
@@ -65,16 +66,18 @@ public final class JdbcIdBlocks implements IdBlocks {
    * @throws IllegalArgumentException if the name is invalid
    */
   public static JdbcIdBlocks counter(DataSource database, String name) {
-    String checked = ShortName.checked("a counter", name);
+    String checked = ShortName.requireValid("a counter", name);
     return new JdbcIdBlocks(
-        new Transactions(database, COUNTERS), (tx, most) -> ofCounter(tx, checked, most));
+        new Transactions(database, COUNTER_TABLE),
+        (tx, most) -> reserveFromCounter(tx, checked, most));
   }
 
   /**
    * Numbers from rows that the database numbers; all processes that use the database share them.
    */
   public static JdbcIdBlocks autoIncrement(DataSource database) {
-    return new JdbcIdBlocks(new Transactions(database, HIGHS), JdbcIdBlocks::ofRow);
+    return new JdbcIdBlocks(
+        new Transactions(database, AUTO_INCREMENT_TABLE), JdbcIdBlocks::reserveFromNewRow);
   }
 
   @Override
@@ -82,28 +85,32 @@ public final class JdbcIdBlocks implements IdBlocks {
     return transactions.run(
         "Reserving numbers for ids",
         transaction -> {
-          transaction.commitToDisk();
-          return way.reserve(transaction, most);
+          transaction.requireDurableCommit();
+          return strategy.reserve(transaction, most);
         });
   }
 
-  private static IdBlock ofCounter(Transaction transaction, String name, int most)
+  private static IdBlock reserveFromCounter(Transaction transaction, String name, int maxNumbers)
       throws SQLException {
-    if (transaction.update(ADD, (long) most, name) == 0) {
+    if (transaction.update(ADVANCE_COUNTER, (long) maxNumbers, name) == 0) {
       // If another transaction inserts the counter at the same time, this transaction is
       // repeated.
-      transaction.update(BEGIN, name, (long) most);
+      transaction.update(INSERT_COUNTER, name, (long) maxNumbers);
     }
     // The row is locked, so no other transaction has changed it.
     return transaction
-        .first(LAST, row -> new IdBlock(row.getLong(1) - most + 1, most), name)
+        .queryFirst(
+            SELECT_LAST_NUMBER,
+            row -> new IdBlock(row.getLong(1) - maxNumbers + 1, maxNumbers),
+            name)
         .orElseThrow(
             () -> new IllegalStateException("The counter " + name + " was removed meanwhile"));
   }
 
-  private static IdBlock ofRow(Transaction transaction, int most) throws SQLException {
+  private static IdBlock reserveFromNewRow(Transaction transaction, int maxNumbers)
+      throws SQLException {
     long high;
-    try (PreparedStatement insert = transaction.prepareForKeys(NEW_ROW)) {
+    try (PreparedStatement insert = transaction.prepareForKeys(INSERT_BLOCK_ROW)) {
       insert.executeUpdate();
       try (ResultSet keys = insert.getGeneratedKeys()) {
         if (!keys.next()) {
@@ -112,10 +119,10 @@ public final class JdbcIdBlocks implements IdBlocks {
         high = keys.getLong(1);
       }
     }
-    if (high % ROWS_KEPT == 0) {
+    if (high % ROWS_BETWEEN_CLEANUPS == 0) {
       // The newest row stays, since some databases continue from the greatest number that exists.
-      transaction.update(OLD_ROWS, high);
+      transaction.update(DELETE_OLD_ROWS, high);
     }
-    return new IdBlock((high - 1) * NUMBERS_OF_A_ROW + 1, Math.min(most, NUMBERS_OF_A_ROW));
+    return new IdBlock((high - 1) * NUMBERS_OF_A_ROW + 1, Math.min(maxNumbers, NUMBERS_OF_A_ROW));
   }
 }

@@ -48,51 +48,53 @@ import javax.sql.DataSource;
  * the consequences and the limits. Thread-safe.
  */
 public final class JdbcInbox implements AutoCloseable {
-  private static final String MEMORY = "The inbox in table " + InboxRows.NAME;
+  private static final String DESCRIPTION = "The inbox in table " + InboxRows.TABLE_NAME;
 
   /** How much later than the time in its row an effect may be committed: 1 hour. */
-  private static final Duration LONGEST_HANDLER = Duration.ofHours(1);
+  private static final Duration MAX_HANDLER_TIME = Duration.ofHours(1);
 
   private final InboxRows rows;
-  private final InboxRun run;
+  private final InboxRun runner;
   private final List<Sweep> sweeps;
   private final Purge purge = new Purge();
-  private final Duration remembers;
-  private final ServedGroups groups;
+  private final Duration retention;
+  private final ServedGroups servedGroups;
   private final PlacementStore placements;
 
   JdbcInbox(JdbcInboxBuilder settings) {
     InboxRows rows = new InboxRows(settings.group);
     this.rows = rows;
-    this.run = new InboxRun(transactions(settings), MEMORY, settings.timeout, settings.manager);
-    this.remembers = settings.remembers;
+    this.runner =
+        new InboxRun(
+            newTransactions(settings), DESCRIPTION, settings.timeout, settings.transactionManager);
+    this.retention = settings.retention;
     this.placements = new PlacementRows(settings.database);
-    this.groups = new ServedGroups(MEMORY, settings.group);
-    Transactions purging = transactions(settings);
+    this.servedGroups = new ServedGroups(DESCRIPTION, settings.group);
+    Transactions purging = newTransactions(settings);
     this.sweeps =
-        rows.aged().stream()
-            .map(aged -> new Sweep(purging, aged, kept(), Sweep.ROWS_AT_ONCE))
+        rows.purgeableRows().stream()
+            .map(aged -> new Sweep(purging, aged, purgeAge(), Sweep.DEFAULT_PAGE_SIZE))
             .toList();
-    sweeps.forEach(sweep -> purge.add(InboxRows.NAME, sweep));
-    if (settings.purgeEvery != null) {
-      purge.every(settings.purgeEvery);
+    sweeps.forEach(sweep -> purge.addTask(InboxRows.TABLE_NAME, sweep));
+    if (settings.purgeInterval != null) {
+      purge.scheduleEvery(settings.purgeInterval);
     }
   }
 
-  private Duration kept() {
-    return remembers.plus(LONGEST_HANDLER);
+  private Duration purgeAge() {
+    return retention.plus(MAX_HANDLER_TIME);
   }
 
   /**
    * Lets the purge delete the rows of this topic. Rows of other topics stay, since the group may
    * have an inbox for them that remembers for longer.
    */
-  private void serves(String topic) {
-    String owner = RowKey.shown(topic);
-    sweeps.forEach(sweep -> sweep.own(owner));
+  private void addTopicToPurge(String topic) {
+    String owner = RowKey.truncateName(topic);
+    sweeps.forEach(sweep -> sweep.addOwner(owner));
   }
 
-  private static Transactions transactions(JdbcInboxBuilder settings) {
+  private static Transactions newTransactions(JdbcInboxBuilder settings) {
     return new Transactions(settings.database, InboxRows.TABLE);
   }
 
@@ -129,7 +131,7 @@ public final class JdbcInbox implements AutoCloseable {
 
   /** How many duplicates this object has received. */
   public long duplicates() {
-    return run.duplicates();
+    return runner.duplicates();
   }
 
   /**
@@ -143,7 +145,11 @@ public final class JdbcInbox implements AutoCloseable {
    */
   public long purge() {
     return sweeps.stream()
-        .mapToLong(sweep -> sweep.ownsNothing() ? sweep.allOfAnyOwner(kept()) : sweep.all(kept()))
+        .mapToLong(
+            sweep ->
+                sweep.ownsNothing()
+                    ? sweep.deleteForAllOwners(purgeAge())
+                    : sweep.deleteOlderThan(purgeAge()))
         .sum();
   }
 
@@ -165,12 +171,12 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public Duration remembers() {
-      return inbox.remembers;
+      return inbox.retention;
     }
 
     @Override
     public String memory() {
-      return MEMORY;
+      return DESCRIPTION;
     }
 
     @Override
@@ -185,13 +191,13 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public NeededStore database() {
-      return inbox.run;
+      return inbox.runner;
     }
 
     @Override
-    public Runnable serve(String topic, String group) {
-      Runnable leave = inbox.groups.serve(topic, group);
-      inbox.serves(topic);
+    public Runnable registerConsumer(String topic, String group) {
+      Runnable leave = inbox.servedGroups.registerConsumer(topic, group);
+      inbox.addTopicToPurge(topic);
       return leave;
     }
   }
@@ -206,10 +212,10 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public void handle(Received message) throws Exception {
-      CurrentCall.announce(this, inbox);
-      inbox.serves(message.topic());
-      inbox.purge.throttle(1);
-      inbox.run.run(
+      CurrentCall.announceHandler(this, inbox);
+      inbox.addTopicToPurge(message.topic());
+      inbox.purge.throttleWriter(1);
+      inbox.runner.processOnce(
           List.of(message), inbox.rows, (fresh, connection) -> work.handle(message, connection));
     }
   }
@@ -224,10 +230,10 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public void handle(List<Received> messages) throws Exception {
-      CurrentCall.announce(this, inbox);
-      messages.forEach(message -> inbox.serves(message.topic()));
-      inbox.purge.throttle(messages.size());
-      inbox.run.run(messages, inbox.rows, work::handle);
+      CurrentCall.announceHandler(this, inbox);
+      messages.forEach(message -> inbox.addTopicToPurge(message.topic()));
+      inbox.purge.throttleWriter(messages.size());
+      inbox.runner.processOnce(messages, inbox.rows, work::handle);
     }
   }
 }

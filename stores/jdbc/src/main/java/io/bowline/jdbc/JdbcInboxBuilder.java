@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Settings of a {@link JdbcInbox}, each with a safe default. Not thread-safe. */
 public final class JdbcInboxBuilder {
   /**
-   * The default {@link #remembers}: 15 days. The broker may redeliver a message for 7 days, Kafka's
+   * The default {@link #retention}: 15 days. The broker may redeliver a message for 7 days, Kafka's
    * default retention; it may be replayed from the dead letters for 7 more, and then wait behind
    * others.
    */
@@ -18,18 +18,18 @@ public final class JdbcInboxBuilder {
   /** The default {@link #timeout}: 30 s. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The default {@link #purgeEvery}: 1 min. */
+  /** The default {@link #purgeInterval}: 1 min. */
   public static final Duration DEFAULT_PURGE_EVERY = Duration.ofMinutes(1);
 
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
-  private static final Duration LONGEST = Duration.ofDays(3_650);
+  private static final Duration MAX_DURATION = Duration.ofDays(3_650);
 
   DataSource database;
   final String group;
-  Duration remembers = DEFAULT_REMEMBERS;
+  Duration retention = DEFAULT_REMEMBERS;
   Duration timeout = DEFAULT_TIMEOUT;
-  @Nullable Duration purgeEvery = DEFAULT_PURGE_EVERY;
-  @Nullable ManagedTransactions manager;
+  @Nullable Duration purgeInterval = DEFAULT_PURGE_EVERY;
+  @Nullable ManagedTransactions transactionManager;
 
   JdbcInboxBuilder(DataSource database, String group) {
     this.database = Objects.requireNonNull(database);
@@ -47,7 +47,7 @@ public final class JdbcInboxBuilder {
    * @throws IllegalArgumentException unless it is above 0
    */
   public JdbcInboxBuilder remembers(Duration least) {
-    this.remembers = positive("remembers", least);
+    this.retention = requirePositiveAndCap("remembers", least);
     return this;
   }
 
@@ -60,7 +60,7 @@ public final class JdbcInboxBuilder {
    * @throws IllegalArgumentException unless it is at least 1 ms and at most a day
    */
   public JdbcInboxBuilder timeout(Duration longest) {
-    Duration checked = positive("timeout", longest);
+    Duration checked = requirePositiveAndCap("timeout", longest);
     if (checked.toMillis() < 1 || checked.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(
           "The timeout of an inbox is from 1 ms to a day, but it was " + longest);
@@ -76,7 +76,7 @@ public final class JdbcInboxBuilder {
    * @throws IllegalArgumentException unless it is above 0
    */
   public JdbcInboxBuilder purgeEvery(Duration pause) {
-    this.purgeEvery = positive("purgeEvery", pause);
+    this.purgeInterval = requirePositiveAndCap("purgeEvery", pause);
 
     return this;
   }
@@ -86,7 +86,7 @@ public final class JdbcInboxBuilder {
    * default is a purge in the background.
    */
   public JdbcInboxBuilder purgeByHand() {
-    this.purgeEvery = null;
+    this.purgeInterval = null;
     return this;
   }
 
@@ -95,18 +95,19 @@ public final class JdbcInboxBuilder {
    * handlers. The default is transactions of its own. The manager must use the same database.
    */
   public JdbcInboxBuilder transactions(ManagedTransactions by) {
-    this.manager = Objects.requireNonNull(by);
+    this.transactionManager = Objects.requireNonNull(by);
     if (by instanceof JakartaTransactions jakarta) {
       this.database = jakarta.outside();
     }
     return this;
   }
 
-  private static Duration positive(String what, Duration span) {
+  private static Duration requirePositiveAndCap(String settingName, Duration span) {
     if (span.isNegative() || span.isZero()) {
-      throw new IllegalArgumentException(what + " of an inbox is above 0, but it was " + span);
+      throw new IllegalArgumentException(
+          settingName + " of an inbox is above 0, but it was " + span);
     }
-    return span.compareTo(LONGEST) < 0 ? span : LONGEST;
+    return span.compareTo(MAX_DURATION) < 0 ? span : MAX_DURATION;
   }
 
   /**

@@ -51,8 +51,8 @@ public final class JdbcKeySequences implements KeySequences {
             + source,
         longest,
         transaction -> {
-          transaction.commitToDisk();
-          return KeySequenceRows.assigned(transaction, source, keys);
+          transaction.requireDurableCommit();
+          return KeySequenceRows.assignNextNumbers(transaction, source, keys);
         });
   }
 }

@@ -41,19 +41,20 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   /** The most rows that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
 
-  private static final Table LOCKS =
+  private static final Table LOCK_TABLE =
       new Table("bowline_lock", "lock_key, name, owner, token, free_at");
-  private static final String READ =
+  private static final String SELECT_LOCK =
       "select owner, token, free_at from bowline_lock where lock_key = ?";
-  private static final String FIRST =
+  private static final String INSERT_LOCK =
       "insert into bowline_lock (lock_key, name, owner, token, free_at) values (?, ?, ?, ?, ?)";
-  private static final String TAKE =
+  private static final String TAKE_OVER_LOCK =
       "update bowline_lock set owner = ?, token = ?, free_at = ?"
           + " where lock_key = ? and token = ? and free_at = ?";
-  private static final String SHORTEN =
+  private static final String SHORTEN_LEASE =
       "update bowline_lock set free_at = ? where lock_key = ? and free_at = ?";
-  private static final String RENEW = "update bowline_lock set free_at = ? where lock_key = ?";
-  private static final String GIVE_BACK =
+  private static final String RENEW_LEASE =
+      "update bowline_lock set free_at = ? where lock_key = ?";
+  private static final String RELEASE_LOCK =
       "update bowline_lock set owner = '', free_at = ? where lock_key = ?";
 
   private final Transactions transactions;
@@ -63,9 +64,10 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   private JdbcLockLeases(Transactions transactions, String realm) {
     this.transactions = transactions;
     this.realm = realm;
-    AgedRows free = AgedRows.of(LOCKS.name(), Time.millis("free_at"), "lock_key");
+    AgedRows free = AgedRows.of(LOCK_TABLE.name(), Time.millisColumn("free_at"), "lock_key");
     this.purge =
-        new Purge().add(LOCKS.name(), new Sweep(transactions, free, KEPT, DROPPED_AT_ONCE));
+        new Purge()
+            .addTask(LOCK_TABLE.name(), new Sweep(transactions, free, KEPT, DROPPED_AT_ONCE));
   }
 
   /**
@@ -76,7 +78,7 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
    */
   public static JdbcLockLeases in(DataSource database, String realm) {
     return new JdbcLockLeases(
-        new Transactions(database, LOCKS), Names.required("realm of locks", realm));
+        new Transactions(database, LOCK_TABLE), Names.requireNonBlank("realm of locks", realm));
   }
 
   /**
@@ -92,61 +94,62 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
         .register(registry);
   }
 
-  private byte[] key(String name) {
+  private byte[] rowKey(String name) {
     return RowKey.of(realm, name);
   }
 
   @Override
   public Optional<LockLease> take(String name, String owner, Duration length) {
-    purge.used();
+    purge.startPassIfDue();
     LockLease asked = new LockLease(name, owner, 0);
     return transactions.run(
         "Taking the lock of " + name,
         transaction -> {
-          transaction.commitToDisk();
-          return taken(transaction, asked, length);
+          transaction.requireDurableCommit();
+          return tryAcquire(transaction, asked, length);
         });
   }
 
-  private record Row(String owner, long token, long freeAt) {}
+  private record Row(String owner, long token, long freeAtMillis) {}
 
-  private static Optional<Row> read(Transaction transaction, String question, byte[] key)
+  private static Optional<Row> readRow(Transaction transaction, String query, byte[] key)
       throws SQLException {
-    return transaction.first(
-        question, row -> new Row(row.getString(1), row.getLong(2), row.getLong(3)), key);
+    return transaction.queryFirst(
+        query, row -> new Row(row.getString(1), row.getLong(2), row.getLong(3)), key);
   }
 
   /**
    * Acquires the lock if it is free. A call that is repeated after an unanswered commit finds its
    * own owner in the row, and returns that lease.
    */
-  private Optional<LockLease> taken(Transaction transaction, LockLease asked, Duration length)
+  private Optional<LockLease> tryAcquire(Transaction transaction, LockLease asked, Duration length)
       throws SQLException {
-    byte[] key = key(asked.name());
-    String owner = LeaseOwner.stored(asked.owner(), length);
-    long now = transaction.now();
+    byte[] key = rowKey(asked.name());
+    String owner = LeaseOwner.formatWithLength(asked.owner(), length);
+    long now = transaction.queryNowMillis();
     long least = Math.multiplyExact(now, 1_000);
     long end = now + length.toMillis();
-    Optional<Row> found = read(transaction, READ, key);
+    Optional<Row> found = readRow(transaction, SELECT_LOCK, key);
     if (found.isEmpty()) {
-      String shown = RowKey.shown(realm + ": " + asked.name());
+      String shown = RowKey.truncateName(realm + ": " + asked.name());
       // If another transaction inserts the lock's row too, this transaction is repeated.
-      transaction.update(FIRST, key, shown, owner, least, end);
+      transaction.update(INSERT_LOCK, key, shown, owner, least, end);
       return Optional.of(new LockLease(asked.name(), asked.owner(), least));
     }
     Row row = found.get();
-    if (LeaseOwner.isOf(row.owner, asked.owner())) {
+    if (LeaseOwner.isOwnedBy(row.owner, asked.owner())) {
       return Optional.of(new LockLease(asked.name(), asked.owner(), row.token));
     }
-    if (row.freeAt > now) {
-      long latest = LeaseOwner.end(row.owner, row.freeAt, now);
-      if (latest < row.freeAt) {
-        transaction.update(SHORTEN, latest, key, row.freeAt);
+    if (row.freeAtMillis > now) {
+      long latest = LeaseOwner.latestEndMillis(row.owner, row.freeAtMillis, now);
+      if (latest < row.freeAtMillis) {
+        transaction.update(SHORTEN_LEASE, latest, key, row.freeAtMillis);
       }
       return Optional.empty();
     }
     long token = Math.max(row.token + 1, least);
-    return transaction.update(TAKE, owner, token, end, key, row.token, row.freeAt) == 1
+    return transaction.update(TAKE_OVER_LOCK, owner, token, end, key, row.token, row.freeAtMillis)
+            == 1
         ? Optional.of(new LockLease(asked.name(), asked.owner(), token))
         : Optional.empty();
   }
@@ -156,9 +159,9 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
     return transactions.run(
         "Renewing the lock of " + lease.name(),
         transaction -> {
-          transaction.commitToDisk();
-          long end = transaction.now() + length.toMillis();
-          return ofOwner(transaction, lease, RENEW, end);
+          transaction.requireDurableCommit();
+          long end = transaction.queryNowMillis() + length.toMillis();
+          return updateIfOwner(transaction, lease, RENEW_LEASE, end);
         });
   }
 
@@ -166,16 +169,17 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   public void giveBack(LockLease lease) {
     transactions.run(
         "Releasing the lock of " + lease.name(),
-        transaction -> ofOwner(transaction, lease, GIVE_BACK, transaction.now()));
+        transaction ->
+            updateIfOwner(transaction, lease, RELEASE_LOCK, transaction.queryNowMillis()));
   }
 
   /** Changes the end of the lease, if this owner still has it. */
-  private boolean ofOwner(Transaction transaction, LockLease lease, String sql, long freeAt)
+  private boolean updateIfOwner(Transaction transaction, LockLease lease, String sql, long freeAt)
       throws SQLException {
-    byte[] key = key(lease.name());
+    byte[] key = rowKey(lease.name());
     boolean ours =
-        read(transaction, READ + " for update", key)
-            .filter(row -> LeaseOwner.isOf(row.owner, lease.owner()))
+        readRow(transaction, SELECT_LOCK + " for update", key)
+            .filter(row -> LeaseOwner.isOwnedBy(row.owner, lease.owner()))
             .isPresent();
     if (ours) {
       transaction.update(sql, freeAt, key);

@@ -76,7 +76,8 @@ public final class JdbcMessageSearch {
    * @throws IllegalArgumentException if the topic is blank
    */
   public static JdbcMessageSearch in(DataSource database, String topic) {
-    return new JdbcMessageSearch(Objects.requireNonNull(database), Names.required("topic", topic));
+    return new JdbcMessageSearch(
+        Objects.requireNonNull(database), Names.requireNonBlank("topic", topic));
   }
 
   /**
@@ -87,25 +88,27 @@ public final class JdbcMessageSearch {
    * @throws IllegalArgumentException if both are null
    */
   public Optional<List<Found>> scheduled(@Nullable String id, @Nullable String key, int most) {
-    requireEither(id, key);
-    return search(OutboxTables.SCHEDULED, t -> new OutboxSearch(t, topic, id, key).scheduled(most));
+    requireIdOrKey(id, key);
+    return searchTable(
+        OutboxTables.SCHEDULED, t -> new OutboxSearch(t, topic, id, key).findScheduled(most));
   }
 
   /** The first messages that wait in any outbox; parameters as for {@link #scheduled}. */
   public Optional<List<Found>> outbox(@Nullable String id, @Nullable String key, int most) {
-    requireEither(id, key);
-    return search(OutboxTables.ROWS, t -> new OutboxSearch(t, topic, id, key).waiting(most));
+    requireIdOrKey(id, key);
+    return searchTable(
+        OutboxTables.ROWS, t -> new OutboxSearch(t, topic, id, key).findWaiting(most));
   }
 
   /** The first messages of any group in the retry store; parameters as for {@link #scheduled}. */
   public Optional<List<Found>> retries(@Nullable String id, @Nullable String key, int most) {
-    requireEither(id, key);
-    return search(MessageRows.TABLE, t -> RetrySearch.find(t, topic, id, key, most));
+    requireIdOrKey(id, key);
+    return searchTable(MessageRows.TABLE, t -> RetrySearch.find(t, topic, id, key, most));
   }
 
   /** Finds which of the given messages the inboxes of these groups still remember as processed. */
   public Optional<List<Found>> inbox(Collection<String> groups, Collection<String> ids) {
-    return applied(InboxRows.TABLE, groups, ids, InboxRows::doneAt);
+    return findProcessed(InboxRows.TABLE, groups, ids, InboxRows::findProcessedAt);
   }
 
   /**
@@ -113,23 +116,25 @@ public final class JdbcMessageSearch {
    * groups.
    */
   public Optional<List<Found>> dedupe(Collection<String> groups, Collection<String> ids) {
-    return applied(DedupeRows.CHECKED, groups, ids, (t, one) -> new DedupeRows(t).doneAt(one));
+    return findProcessed(
+        DedupeRows.REQUIRED_TABLE, groups, ids, (t, one) -> new DedupeRows(t).findProcessedAt(one));
   }
 
   private interface DoneAt {
-    Optional<Instant> of(Transaction transaction, DedupeKey message) throws SQLException;
+    Optional<Instant> findProcessedAt(Transaction transaction, DedupeKey message)
+        throws SQLException;
   }
 
-  private Optional<List<Found>> applied(
+  private Optional<List<Found>> findProcessed(
       Table table, Collection<String> groups, Collection<String> ids, DoneAt doneAt) {
-    return search(
+    return searchTable(
         table,
         transaction -> {
           List<Found> found = new ArrayList<>();
           for (String group : groups) {
             for (String id : ids) {
               doneAt
-                  .of(transaction, new DedupeKey(topic, group, id))
+                  .findProcessedAt(transaction, new DedupeKey(topic, group, id))
                   .ifPresent(
                       at ->
                           found.add(new Found(Place.APPLIED, group, id, Optional.empty(), at, "")));
@@ -139,14 +144,15 @@ public final class JdbcMessageSearch {
         });
   }
 
-  private static void requireEither(@Nullable String id, @Nullable String key) {
+  private static void requireIdOrKey(@Nullable String id, @Nullable String key) {
     if (id == null && key == null) {
       throw new IllegalArgumentException("A search needs a message id or a key");
     }
   }
 
-  private Optional<List<Found>> search(Table table, Transactions.Work<List<Found>> work) {
-    String what = "Searching %s for messages of %s".formatted(table.name(), RowKey.shown(topic));
+  private Optional<List<Found>> searchTable(Table table, Transactions.Work<List<Found>> work) {
+    String what =
+        "Searching %s for messages of %s".formatted(table.name(), RowKey.truncateName(topic));
     try {
       return Optional.of(new Transactions(database, table).run(what, work));
     } catch (UnreadableTable unreadable) {

@@ -73,7 +73,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdbcOutbox extends RelayOperations {
   /** The default {@link #maxPending}: 1,000,000 messages. */
-  public static final long DEFAULT_MAX_PENDING = OutboxBound.DEFAULT_MOST;
+  public static final long DEFAULT_MAX_PENDING = OutboxBound.DEFAULT_MAX_PENDING;
 
   /**
    * The default limit of waiting messages.
@@ -85,35 +85,36 @@ public final class JdbcOutbox extends RelayOperations {
   /** The default {@link #lockTimeout}: 20 s. */
   public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
 
-  private static final String LOCK_TIMEOUT = "lockTimeout of the outbox";
+  private static final String LOCK_TIMEOUT_LABEL = "lockTimeout of the outbox";
 
   /**
    * Checks only the tables of an append, since the account may have no permission on the others.
    */
-  private final Transactions appends;
+  private final Transactions appendTransactions;
 
   /**
    * Checks only the tables of scheduling, since the account may have no permission on the others.
    */
-  private final Transactions schedules;
+  private final Transactions scheduleTransactions;
 
-  private final DeferrableOutbox rows;
+  private final DeferrableOutbox deferrableOutbox;
 
   private volatile @Nullable UnservedTables unservedTables;
 
   private JdbcOutbox(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
     super(database, name, listeners, settings);
-    this.appends = new Transactions(database, settings.appendedTo());
-    this.schedules = new Transactions(database, settings.scheduledIn());
-    this.rows =
+    this.appendTransactions = new Transactions(database, settings.tablesForAppend());
+    this.scheduleTransactions = new Transactions(database, settings.tablesForScheduling());
+    this.deferrableOutbox =
         new DeferrableOutbox(
             name,
             settings.source(),
-            (connection, messages, work) -> join(connection, appends, appending(messages), work));
+            (connection, messages, work) ->
+                joinTransaction(connection, appendTransactions, describeAppend(messages), work));
   }
 
-  private JdbcOutbox with(OutboxSettings changed) {
+  private JdbcOutbox withSettings(OutboxSettings changed) {
     return new JdbcOutbox(database, name, listeners, changed);
   }
 
@@ -126,10 +127,10 @@ public final class JdbcOutbox extends RelayOperations {
    *     without spaces
    */
   public static JdbcOutbox in(DataSource database, String name) {
-    DataSource pool = CallersTransaction.bypassed(Objects.requireNonNull(database));
+    DataSource pool = CallersTransaction.unwrapSpringProxy(Objects.requireNonNull(database));
     OutboxBound bound =
-        new OutboxBound(ShortName.checked("an outbox", name), DEFAULT_MAX_PENDING, true);
-    LockWait wait = LockWait.of(LOCK_TIMEOUT, DEFAULT_LOCK_TIMEOUT);
+        new OutboxBound(ShortName.requireValid("an outbox", name), DEFAULT_MAX_PENDING, true);
+    LockWait wait = LockWait.of(LOCK_TIMEOUT_LABEL, DEFAULT_LOCK_TIMEOUT);
     return new JdbcOutbox(
         pool,
         name,
@@ -155,7 +156,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @param source the source of the relay's producer, to which the numbers belong
    */
   public JdbcOutbox keySequences(String source) {
-    return with(settings.numbered(Names.required("source", source)));
+    return withSettings(settings.withKeySequences(Names.requireNonBlank("source", source)));
   }
 
   /**
@@ -173,7 +174,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalStateException without {@link #keySequences}
    */
   public JdbcOutbox forgetKeys(String topic, Duration idle) {
-    return with(settings.forgetting(Names.required("topic", topic), idle));
+    return withSettings(settings.withKeyIdleTime(Names.requireNonBlank("topic", topic), idle));
   }
 
   /**
@@ -183,10 +184,10 @@ public final class JdbcOutbox extends RelayOperations {
    * DEGRADED if it sees an overdue message.
    */
   public JdbcOutbox scheduling() {
-    return with(settings.withScheduling());
+    return withSettings(settings.withScheduling());
   }
 
-  private Transactions schedules() {
+  private Transactions requireScheduling() {
     if (!settings.scheduling()) {
       throw new IllegalStateException(
           "Outbox "
@@ -194,7 +195,7 @@ public final class JdbcOutbox extends RelayOperations {
               + " has no scheduled sends: call scheduling() on it, here and for its relays. In"
               + " Spring Boot set bowline.outbox.scheduling=true");
     }
-    return schedules;
+    return scheduleTransactions;
   }
 
   /**
@@ -202,7 +203,7 @@ public final class JdbcOutbox extends RelayOperations {
    * the trace continues through the relay to the consumer. The default is none.
    */
   public JdbcOutbox observations(ObservationRegistry registry) {
-    return with(settings.observed(Telemetry.NONE.observations(registry)));
+    return withSettings(settings.withTelemetry(Telemetry.NONE.observations(registry)));
   }
 
   /**
@@ -210,7 +211,7 @@ public final class JdbcOutbox extends RelayOperations {
    * run in the order in which they were added. The default is none.
    */
   public JdbcOutbox intercept(MessageInterceptor interceptor) {
-    return with(settings.intercepted(interceptor));
+    return withSettings(settings.withInterceptor(interceptor));
   }
 
   /**
@@ -221,7 +222,7 @@ public final class JdbcOutbox extends RelayOperations {
    *     Pending#MOST_COUNTED}
    */
   public JdbcOutbox maxPending(long messages) {
-    return with(settings.bounded(settings.bound().limit(messages)));
+    return withSettings(settings.withPendingLimit(settings.pendingLimit().withLimit(messages)));
   }
 
   /**
@@ -229,7 +230,7 @@ public final class JdbcOutbox extends RelayOperations {
    * default is off.
    */
   public JdbcOutbox warnWhenFull() {
-    return with(settings.bounded(settings.bound().refusing(false)));
+    return withSettings(settings.withPendingLimit(settings.pendingLimit().withRefusal(false)));
   }
 
   /**
@@ -240,7 +241,8 @@ public final class JdbcOutbox extends RelayOperations {
    */
   @Deprecated
   public JdbcOutbox mostPending(long messages, boolean refuse) {
-    return with(settings.bounded(settings.bound().limit(messages).refusing(refuse)));
+    return withSettings(
+        settings.withPendingLimit(settings.pendingLimit().withLimit(messages).withRefusal(refuse)));
   }
 
   /**
@@ -253,7 +255,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalArgumentException unless it is above 0
    */
   public JdbcOutbox keepSent(Duration atLeast) {
-    return with(settings.keeping(atLeast));
+    return withSettings(settings.withSentRetention(atLeast));
   }
 
   /**
@@ -265,7 +267,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
   public JdbcOutbox lockTimeout(Duration longest) {
-    return with(settings.waiting(LockWait.of(LOCK_TIMEOUT, longest)));
+    return withSettings(settings.withLockWait(LockWait.of(LOCK_TIMEOUT_LABEL, longest)));
   }
 
   /**
@@ -276,9 +278,9 @@ public final class JdbcOutbox extends RelayOperations {
   public JdbcOutbox transactions(ManagedTransactions by) {
     if (by instanceof JakartaTransactions jakarta) {
       return new JdbcOutbox(
-          jakarta.outside(), name, listeners, settings.managed(jakarta.forOutbox()));
+          jakarta.outside(), name, listeners, settings.withManager(jakarta.forOutbox()));
     }
-    return with(settings.managed(Objects.requireNonNull(by)));
+    return withSettings(settings.withManager(Objects.requireNonNull(by)));
   }
 
   /**
@@ -286,7 +288,7 @@ public final class JdbcOutbox extends RelayOperations {
    * #keepSent}.
    */
   public OutboxLedger sent() {
-    return ledger();
+    return newLedger();
   }
 
   /**
@@ -342,30 +344,36 @@ public final class JdbcOutbox extends RelayOperations {
     if (messages.isEmpty()) {
       return List.of();
     }
-    List<Message> named = messages.stream().map(this::prepared).toList();
-    AppendObservations.around(
+    List<Message> named = messages.stream().map(this::prepareMessage).toList();
+    AppendObservations.observeAppend(
         settings.telemetry(),
         named,
-        traced -> join(connection, appends, appending(named), t -> append(connection, t, traced)));
+        traced ->
+            joinTransaction(
+                connection,
+                appendTransactions,
+                describeAppend(named),
+                t -> appendWithinLimit(connection, t, traced)));
     // The rows are not committed yet, but the relay queries again after growing pauses.
     wake();
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
 
-  private Supplier<String> appending(List<Message> named) {
-    return () -> "Appending " + OutboxAppend.shown(named) + " to outbox " + name;
+  private Supplier<String> describeAppend(List<Message> messages) {
+    return () -> "Appending " + OutboxAppend.describeMessages(messages) + " to outbox " + name;
   }
 
-  private boolean append(Connection connection, Transaction transaction, List<Message> named)
-      throws SQLException {
-    OutboxBound bound = settings.bound();
-    if (!bound.admits(new OutboxRows(transaction, name)::count, this::countApart, named.size())) {
-      throw new OutboxFull(name, bound.most());
+  private boolean appendWithinLimit(
+      Connection connection, Transaction transaction, List<Message> messages) throws SQLException {
+    OutboxBound bound = settings.pendingLimit();
+    if (!bound.tryAdmit(
+        new OutboxRows(transaction, name)::countUpTo, this::countInBackground, messages.size())) {
+      throw new OutboxFull(name, bound.maxPending());
     }
     return writeMessages(
         transaction,
         t -> {
-          rows.append(connection, t, named);
+          deferrableOutbox.append(connection, t, messages);
           return true;
         });
   }
@@ -373,7 +381,7 @@ public final class JdbcOutbox extends RelayOperations {
   private <T> T writeMessages(Transaction transaction, Transactions.Work<T> write)
       throws SQLException {
     UnservedTables watch = unservedTables;
-    return watch == null ? write.in(transaction) : watch.observeWrite(transaction, write);
+    return watch == null ? write.runIn(transaction) : watch.observeWrite(transaction, write);
   }
 
   /**
@@ -391,23 +399,25 @@ public final class JdbcOutbox extends RelayOperations {
     return watch;
   }
 
-  private CompletableFuture<Long> countApart(long most) {
+  private CompletableFuture<Long> countInBackground(long maxRows) {
     return CompletableFuture.supplyAsync(
-        () -> appends.run("Counting outbox " + name, t -> new OutboxRows(t, name).count(most)),
+        () ->
+            appendTransactions.run(
+                "Counting outbox " + name, t -> new OutboxRows(t, name).countUpTo(maxRows)),
         task -> Threads.start("bowline-outbox-count-" + name, task));
   }
 
   /** Runs statements in the transaction of the caller. */
-  private <T> T join(
+  private <T> T joinTransaction(
       Connection connection, Transactions tables, Supplier<String> what, Transactions.Work<T> work)
       throws SQLException {
-    OutboxTransaction.required(connection, what);
+    OutboxTransaction.requireOpenTransaction(connection, what);
     try {
-      Dialect dialect = tables.dialect(connection);
+      Dialect dialect = tables.detectDialect(connection);
       try {
-        return settings.lockWait().run(connection, dialect, what, work);
+        return settings.lockWait().runWithLockTimeout(connection, dialect, what, work);
       } catch (SQLException failure) {
-        throw OutboxTransaction.explained(failure, dialect, what);
+        throw OutboxTransaction.withConflictAdvice(failure, dialect, what);
       }
     } catch (SQLException | RuntimeException failure) {
       if (settings.manager() instanceof JtaOutbox jakarta) {
@@ -439,15 +449,16 @@ public final class JdbcOutbox extends RelayOperations {
   public String schedule(Connection connection, Message message, Instant due) throws SQLException {
     long millis = ScheduledSends.dueMillis(due);
     ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
-    List<Message> named = List.of(prepared(message));
-    Supplier<String> what = () -> "Scheduling " + OutboxAppend.shown(named) + " in outbox " + name;
-    return AppendObservations.around(
+    List<Message> named = List.of(prepareMessage(message));
+    Supplier<String> what =
+        () -> "Scheduling " + OutboxAppend.describeMessages(named) + " in outbox " + name;
+    return AppendObservations.observeAppend(
         settings.telemetry(),
         named,
         traced ->
-            join(
+            joinTransaction(
                 connection,
-                schedules(),
+                requireScheduling(),
                 what,
                 t ->
                     writeMessages(
@@ -465,10 +476,10 @@ public final class JdbcOutbox extends RelayOperations {
    */
   public boolean reschedule(Connection connection, String id, Instant due) throws SQLException {
     long millis = ScheduledSends.dueMillis(due);
-    return join(
+    return joinTransaction(
         connection,
-        schedules(),
-        about("Rescheduling", id),
+        requireScheduling(),
+        describeOperation("Rescheduling", id),
         t -> new ScheduledRows(t, name).reschedule(id, millis));
   }
 
@@ -481,10 +492,10 @@ public final class JdbcOutbox extends RelayOperations {
    *     is released, cancelled or unknown
    */
   public boolean cancel(Connection connection, String id) throws SQLException {
-    return join(
+    return joinTransaction(
         connection,
-        schedules(),
-        about("Cancelling", id),
+        requireScheduling(),
+        describeOperation("Cancelling", id),
         t -> new ScheduledRows(t, name).cancel(id));
   }
 
@@ -495,14 +506,15 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalStateException if {@link #scheduling} or its table is missing
    */
   public Optional<Instant> dueAt(Connection connection, String id) throws SQLException {
-    Names.required("message id", id);
-    Transaction transaction = new Transaction(connection, schedules().dialect(connection));
-    return new ScheduledRows(transaction, name).dueAt(id);
+    Names.requireNonBlank("message id", id);
+    Transaction transaction =
+        new Transaction(connection, requireScheduling().detectDialect(connection));
+    return new ScheduledRows(transaction, name).findDueTime(id);
   }
 
-  private Supplier<String> about(String operation, String id) {
-    Names.required("message id", id);
-    return () -> operation + " message " + RowKey.shown(id) + " of outbox " + name;
+  private Supplier<String> describeOperation(String operation, String id) {
+    Names.requireNonBlank("message id", id);
+    return () -> operation + " message " + RowKey.truncateName(id) + " of outbox " + name;
   }
 
   /**
@@ -516,20 +528,20 @@ public final class JdbcOutbox extends RelayOperations {
       throw new IllegalArgumentException(
           "The number of messages to list must not be negative, but it was " + most);
     }
-    return schedules()
+    return requireScheduling()
         .run(
             "Listing scheduled messages of outbox " + name,
-            t -> new ScheduledRows(t, name).first(most));
+            t -> new ScheduledRows(t, name).listEarliestDue(most));
   }
 
   @Override
   public long countScheduled(long most) {
-    return schedule.count(most);
+    return schedule.countScheduled(most);
   }
 
   @Override
   public Duration overdue() {
-    return schedule.overdue();
+    return schedule.readOverdueTime();
   }
 
   /**
@@ -545,12 +557,12 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws SQLException if the transaction was aborted or rolled back: roll back
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
-    OutboxTransaction.verify(
+    OutboxTransaction.verifyWouldCommit(
         connection, settings, name, message.id(id), own -> DeferredAppends.isMarked(own, id));
   }
 
-  private Message prepared(Message given) {
-    return OutboxMessages.prepared(name, settings.interceptors(), given);
+  private Message prepareMessage(Message given) {
+    return OutboxMessages.prepareForStorage(name, settings.interceptors(), given);
   }
 
   /**
@@ -567,8 +579,8 @@ public final class JdbcOutbox extends RelayOperations {
     ManagedTransactions manager = settings.manager();
     T result =
         manager == null
-            ? OutboxTransaction.run(appends, work)
-            : OutboxTransaction.run(appends, manager, work);
+            ? OutboxTransaction.runWithRetries(appendTransactions, work)
+            : OutboxTransaction.runManaged(appendTransactions, manager, work);
     wake();
     return result;
   }
@@ -586,31 +598,31 @@ public final class JdbcOutbox extends RelayOperations {
   @Override
   public List<Parked> parked(int most) {
     return transactions.run(
-        "Listing parked keys of outbox " + name, t -> new OutboxParking(t, name).parked(most));
+        "Listing parked keys of outbox " + name, t -> new OutboxParking(t, name).listParked(most));
   }
 
   @Override
   public List<Parked> parkedFor(String reasonPrefix, int ofEachReason, int most) {
     return transactions.run(
         "Listing parked keys of outbox " + name,
-        t -> new OutboxParking(t, name).parkedFor(reasonPrefix, ofEachReason, most));
+        t -> new OutboxParking(t, name).listParkedByReason(reasonPrefix, ofEachReason, most));
   }
 
   @Override
   public boolean unpark(String token) {
     byte[] keyDigest = HexFormat.of().parseHex(token);
-    Part first = unparkSome(keyDigest, null);
+    Part first = unparkNextPart(keyDigest, null);
     for (Part part = first; part.hasMore(); ) {
-      part = unparkSome(keyDigest, part);
+      part = unparkNextPart(keyDigest, part);
     }
-    return first.found();
+    return first.keyFound();
   }
 
-  private Part unparkSome(byte[] keyDigest, @Nullable Part before) {
+  private Part unparkNextPart(byte[] keyDigest, @Nullable Part before) {
     Part part =
-        byIndexes(
+        runUsingIndexes(
             "Unparking in outbox " + name,
-            t -> new OutboxParking(t, name).unpark(keyDigest, settings.source(), before));
+            t -> new OutboxParking(t, name).unparkNextPart(keyDigest, settings.source(), before));
     wake();
     return part;
   }
@@ -619,7 +631,8 @@ public final class JdbcOutbox extends RelayOperations {
   public Optional<Parked> findParked(String token) {
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
-        "Reading a parked key of outbox " + name, t -> new OutboxParking(t, name).find(keyDigest));
+        "Reading a parked key of outbox " + name,
+        t -> new OutboxParking(t, name).findParked(keyDigest));
   }
 
   @Override
@@ -627,52 +640,56 @@ public final class JdbcOutbox extends RelayOperations {
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
         "Reading parked messages of outbox " + name,
-        t -> new ParkedRows(t, name, keyDigest).first(most, bytes));
+        t -> new ParkedRows(t, name, keyDigest).readFirstMessages(most, bytes));
   }
 
   @Override
   public boolean correct(String token, Message corrected, String who) {
-    String id = Names.required("message id", corrected.id().orElse(""));
+    String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return Arrays.equals(keyDigest, OutboxMessages.keyDigest(corrected))
-        && replace(keyDigest, id, corrected, who);
+        && replaceParkedMessage(keyDigest, id, corrected, who);
   }
 
   @Override
   public boolean drop(String token, String messageId, String who) {
-    return replace(HexFormat.of().parseHex(token), messageId, null, who);
+    return replaceParkedMessage(HexFormat.of().parseHex(token), messageId, null, who);
   }
 
   /**
    * Replaces a refused message, or deletes it if the replacement is null. The same transaction
    * releases the first rows of its key.
    */
-  private boolean replace(byte[] keyDigest, String id, @Nullable Message by, String who) {
+  private boolean replaceParkedMessage(
+      byte[] keyDigest, String id, @Nullable Message replacement, String who) {
     Objects.requireNonNull(who);
     Released first =
         transactions.run(
             "Changing a parked message of outbox " + name,
             t -> {
-              boolean found = new ParkedRows(t, name, keyDigest).replace(id, by, settings.source());
+              boolean found =
+                  new ParkedRows(t, name, keyDigest)
+                      .replaceRefusedMessage(id, replacement, settings.source());
               Part part =
                   found
-                      ? new OutboxParking(t, name).unpark(keyDigest, settings.source(), null)
+                      ? new OutboxParking(t, name)
+                          .unparkNextPart(keyDigest, settings.source(), null)
                       : null;
-              return new Released(part, Instant.ofEpochMilli(t.now()));
+              return new Released(part, Instant.ofEpochMilli(t.queryNowMillis()));
             });
     if (first.part == null) {
       return false;
     }
-    String verb = by == null ? "dropped" : "corrected";
-    ChangeLog.record(who, first.at, "%s message %s of outbox %s".formatted(verb, id, name));
+    String verb = replacement == null ? "dropped" : "corrected";
+    ChangeLog.record(who, first.releasedAt, "%s message %s of outbox %s".formatted(verb, id, name));
     for (Part part = first.part; part.hasMore(); ) {
-      part = unparkSome(keyDigest, part);
+      part = unparkNextPart(keyDigest, part);
     }
     wake();
     return true;
   }
 
-  private record Released(@Nullable Part part, Instant at) {}
+  private record Released(@Nullable Part part, Instant releasedAt) {}
 
   @Override
   public Pending pending() {

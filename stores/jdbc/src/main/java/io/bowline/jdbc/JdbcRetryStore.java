@@ -65,8 +65,8 @@ public final class JdbcRetryStore implements RetryStore, AtRisk, PlacementStore.
   @Override
   public Set<String> groups(String topic) {
     return transactions.run(
-        "Reading the groups of " + RowKey.shown(topic) + " in the retry store",
-        transaction -> LaneRows.groups(transaction, topic));
+        "Reading the groups of " + RowKey.truncateName(topic) + " in the retry store",
+        transaction -> LaneRows.readGroups(transaction, topic));
   }
 
   /**

@@ -55,7 +55,7 @@ public final class JdbcSchema {
 
   /** The tables in this database, which is not used yet. */
   public static JdbcSchema of(DataSource database) {
-    return new JdbcSchema(CallersTransaction.bypassed(database), List.of());
+    return new JdbcSchema(CallersTransaction.unwrapSpringProxy(database), List.of());
   }
 
   /**
@@ -75,12 +75,12 @@ public final class JdbcSchema {
     return new JdbcSchema(database, named);
   }
 
-  private String chosen(Dialect dialect) {
-    return dialect.completed(
+  private String ddlOfChosenFeatures(Dialect dialect) {
+    return dialect.completeScript(
         features.isEmpty()
             ? ddl(dialect)
             : features.stream()
-                .map(feature -> text(Script.file(feature, dialect)))
+                .map(feature -> readResource(Script.resourceName(feature, dialect)))
                 .collect(Collectors.joining("\n")));
   }
 
@@ -99,7 +99,7 @@ public final class JdbcSchema {
           connection.isWrapperFor(Connection.class)
               ? connection.unwrap(Connection.class)
               : connection;
-      return chosen(Dialects.of(own.getMetaData()));
+      return ddlOfChosenFeatures(Dialects.of(own.getMetaData()));
     } catch (SQLException failure) {
       throw new JdbcStoreException(
           "Cannot identify the database: " + failure.getMessage(), failure, false);
@@ -109,11 +109,11 @@ public final class JdbcSchema {
   /** The statements of all scripts of a dialect. */
   static String ddl(Dialect dialect) {
     return Arrays.stream(Script.values())
-        .map(script -> text(script.file(dialect)))
+        .map(script -> readResource(script.resourceName(dialect)))
         .collect(Collectors.joining("\n"));
   }
 
-  static String text(String file) {
+  static String readResource(String file) {
     try (InputStream in = JdbcSchema.class.getClassLoader().getResourceAsStream(file)) {
       if (in == null) {
         throw new IllegalStateException("No " + file + " on the class path: is the jar whole?");
@@ -125,7 +125,7 @@ public final class JdbcSchema {
   }
 
   /** The statements of a script, without comments. Each ends at the end of a line. */
-  static List<String> statements(String ddl) {
+  static List<String> splitStatements(String ddl) {
     String bare = ddl.replaceAll("--[^\n]*", "");
     return Arrays.stream(bare.split(";\\s*(\n|$)"))
         .map(String::strip)
@@ -148,11 +148,11 @@ public final class JdbcSchema {
       Dialect dialect = Dialects.of(connection.getMetaData());
       boolean autoCommit = connection.getAutoCommit();
       if (!autoCommit) {
-        CallersTransaction.refuse(connection, dialect);
+        CallersTransaction.requireNoneOpen(connection, dialect);
       }
       connection.setAutoCommit(true);
       try (Statement statement = connection.createStatement()) {
-        for (String sql : statements(chosen(dialect))) {
+        for (String sql : splitStatements(ddlOfChosenFeatures(dialect))) {
           dialect.createIfMissing(statement, sql);
         }
       } finally {
@@ -160,7 +160,7 @@ public final class JdbcSchema {
       }
     } catch (SQLException failure) {
       throw new JdbcStoreException(
-          "Cannot create Bowline's tables: " + failure.getMessage() + SqlFailure.remedy(failure),
+          "Cannot create Bowline's tables: " + failure.getMessage() + SqlFailure.adviceFor(failure),
           failure,
           false);
     }

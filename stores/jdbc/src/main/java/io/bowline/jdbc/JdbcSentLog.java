@@ -48,23 +48,23 @@ public final class JdbcSentLog implements SentLog, Purging {
   /** The most marks that are read at once: 1,000,000. */
   public static final int MOST_READ = 1_000_000;
 
-  private static final String CHAINS = "bowline_sent_chain";
-  private static final String MARKS = "bowline_sent_mark";
-  private static final List<String> CHAIN = List.of("chain_key");
-  private static final List<String> OF_CHAIN =
+  private static final String CHAIN_TABLE = "bowline_sent_chain";
+  private static final String MARK_TABLE = "bowline_sent_mark";
+  private static final List<String> CHAIN_KEY_COLUMNS = List.of("chain_key");
+  private static final List<String> CHAIN_VALUE_COLUMNS =
       List.of("topic_key", "topic", "lane", "source", "epoch");
-  private static final String READ =
+  private static final String SELECT_MARKS =
       "select c.lane, c.source, c.epoch, m.marked, m.last_number from "
-          + CHAINS
+          + CHAIN_TABLE
           + " c join "
-          + MARKS
+          + MARK_TABLE
           + " m on m.chain_key = c.chain_key where c.topic_key = ? and m.marked <= ?"
           + " and m.marked >= coalesce((select max(b.marked) from "
-          + MARKS
+          + MARK_TABLE
           + " b where b.chain_key = c.chain_key and b.marked < ?), ?)";
 
   private final Transactions transactions;
-  private final SentMarkRows rows = new SentMarkRows();
+  private final SentMarkRows markRows = new SentMarkRows();
   private final Sweep sweep;
   private final Purge purge;
 
@@ -72,10 +72,10 @@ public final class JdbcSentLog implements SentLog, Purging {
     transactions =
         new Transactions(
             database,
-            new Table(CHAINS, "chain_key, topic_key, topic, lane, source, epoch"),
-            new Table(MARKS, "chain_key, marked, last_number"));
-    sweep = new Sweep(transactions, SentMarkRows.aged(), KEPT, DROPPED_AT_ONCE);
-    purge = new Purge().add(MARKS, sweep);
+            new Table(CHAIN_TABLE, "chain_key, topic_key, topic, lane, source, epoch"),
+            new Table(MARK_TABLE, "chain_key, marked, last_number"));
+    sweep = new Sweep(transactions, SentMarkRows.purgeableRows(), KEPT, DROPPED_AT_ONCE);
+    purge = new Purge().addTask(MARK_TABLE, sweep);
   }
 
   /** A log in this database, which is not used before the first call. */
@@ -92,38 +92,39 @@ public final class JdbcSentLog implements SentLog, Purging {
     transactions.run(
         "Recording " + marks.size() + " marks of what was sent",
         transaction -> {
-          write(transaction, byChain);
+          writeMarks(transaction, byChain);
           return true;
         });
-    purge.used();
+    purge.startPassIfDue();
   }
 
   /**
    * Writes chains first, always in the same order: that locks them, so that no other transaction
    * changes their marks.
    */
-  private void write(Transaction transaction, Map<SentChain, List<SentMark>> byChain)
+  private void writeMarks(Transaction transaction, Map<SentChain, List<SentMark>> byChain)
       throws SQLException {
     List<SentChain> sorted = new ArrayList<>(byChain.keySet());
-    sorted.sort((one, other) -> Arrays.compare(key(one), key(other)));
-    String upsert = transaction.dialect().upsert(CHAINS, CHAIN, OF_CHAIN);
-    transaction.batch(
+    sorted.sort((one, other) -> Arrays.compare(chainKey(one), chainKey(other)));
+    String upsert =
+        transaction.dialect().upsertSql(CHAIN_TABLE, CHAIN_KEY_COLUMNS, CHAIN_VALUE_COLUMNS);
+    transaction.executeBatch(
         upsert,
         sorted,
         chain ->
             List.of(
-                key(chain),
+                chainKey(chain),
                 RowKey.of(chain.topic()),
-                RowKey.shown(chain.topic()),
+                RowKey.truncateName(chain.topic()),
                 chain.lane(),
                 chain.source().getBytes(UTF_8),
                 chain.epoch()));
     for (SentChain chain : sorted) {
-      rows.raise(transaction, key(chain), byChain.getOrDefault(chain, List.of()));
+      markRows.insertOrRaise(transaction, chainKey(chain), byChain.getOrDefault(chain, List.of()));
     }
   }
 
-  private static byte[] key(SentChain chain) {
+  private static byte[] chainKey(SentChain chain) {
     return RowKey.of(chain.topic(), chain.lane(), chain.source(), chain.epoch());
   }
 
@@ -134,15 +135,15 @@ public final class JdbcSentLog implements SentLog, Purging {
    */
   @Override
   public List<SentMark> read(String topic, Instant from, Instant to) {
-    long first = SentMarkRows.micros(from);
-    long last = SentMarkRows.micros(to);
+    long first = SentMarkRows.toEpochMicros(from);
+    long last = SentMarkRows.toEpochMicros(to);
     List<SentMark> marks =
         transactions.run(
             "Reading what was sent to " + topic,
             t ->
-                t.limit(
-                    READ,
-                    row -> mark(row, topic),
+                t.queryWithLimit(
+                    SELECT_MARKS,
+                    row -> readMark(row, topic),
                     RowKey.of(topic),
                     last,
                     first,
@@ -156,7 +157,7 @@ public final class JdbcSentLog implements SentLog, Purging {
     return marks;
   }
 
-  private static SentMark mark(ResultSet row, String topic) throws SQLException {
+  private static SentMark readMark(ResultSet row, String topic) throws SQLException {
     String source = new String(row.getBytes(2), UTF_8);
     SentChain chain = new SentChain(topic, row.getInt(1), source, row.getLong(3));
     return new SentMark(
@@ -169,7 +170,7 @@ public final class JdbcSentLog implements SentLog, Purging {
    * background too; use it to do so at a quiet time.
    */
   public int drop(Duration older) {
-    return (int) sweep.all(older);
+    return (int) sweep.deleteOlderThan(older);
   }
 
   /**

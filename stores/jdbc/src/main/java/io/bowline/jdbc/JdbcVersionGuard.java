@@ -70,7 +70,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class JdbcVersionGuard {
   private static final Logger log = LoggerFactory.getLogger(JdbcVersionGuard.class);
-  private static final String MEMORY = "The version guard in table " + VersionRows.NAME;
+  private static final String DESCRIPTION = "The version guard in table " + VersionRows.TABLE_NAME;
 
   private final String group;
   private final boolean passesUnnumbered;
@@ -80,30 +80,34 @@ public final class JdbcVersionGuard {
   private final Sweep sweep;
   private final Purge purge;
   private final Transactions transactions;
-  private final InboxRun run;
+  private final InboxRun runner;
   private final VersionRetries retries = new VersionRetries();
-  private final ServedGroups groups;
+  private final ServedGroups servedGroups;
   private final PlacementStore placements;
   private final LongAdder duplicates = new LongAdder();
   private final LongAdder assumedDuplicates = new LongAdder();
-  private final LongAdder refused = new LongAdder();
-  private final LongAdder pastHoles = new LongAdder();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final LongAdder refusedCount = new LongAdder();
+  private final LongAdder appliedPastHoleCount = new LongAdder();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private final AtomicBoolean warnedOfProducerCounts = new AtomicBoolean();
 
   JdbcVersionGuard(JdbcVersionGuardBuilder settings) {
     this.group = settings.group;
     this.passesUnnumbered = settings.passesUnnumbered;
-    this.rule = settings.rule();
+    this.rule = settings.buildRule();
     this.rows = new VersionRows(group);
     this.transactions = new Transactions(settings.database, VersionRows.TABLE);
-    this.proofs = new VersionProofs(group, settings.remembers);
+    this.proofs = new VersionProofs(group, settings.retention);
     this.sweep =
-        new Sweep(transactions, VersionProofs.aged(group), settings.remembers, Sweep.ROWS_AT_ONCE);
-    this.purge = new Purge().add(VersionRows.NAME, sweep);
-    this.run = new InboxRun(transactions, MEMORY, settings.timeout, null);
+        new Sweep(
+            transactions,
+            VersionProofs.purgeableRows(group),
+            settings.retention,
+            Sweep.DEFAULT_PAGE_SIZE);
+    this.purge = new Purge().addTask(VersionRows.TABLE_NAME, sweep);
+    this.runner = new InboxRun(transactions, DESCRIPTION, settings.timeout, null);
     this.placements = new PlacementRows(settings.database);
-    this.groups = new ServedGroups(MEMORY, group);
+    this.servedGroups = new ServedGroups(DESCRIPTION, group);
   }
 
   /**
@@ -132,12 +136,12 @@ public final class JdbcVersionGuard {
 
     @Override
     public void handle(Received message) throws Exception {
-      CurrentCall.announce(this, JdbcVersionGuard.this);
+      CurrentCall.announceHandler(this, JdbcVersionGuard.this);
       JdbcVersionGuard.this.handle(message, work);
     }
 
     @Override
-    public boolean reorders() {
+    public boolean canReorder() {
       return true;
     }
 
@@ -153,43 +157,44 @@ public final class JdbcVersionGuard {
 
     @Override
     public NeededStore database() {
-      return run;
+      return runner;
     }
 
     @Override
-    public Runnable serve(String topic, String consumerGroup) {
-      return groups.serve(topic, consumerGroup);
+    public Runnable registerConsumer(String topic, String consumerGroup) {
+      return servedGroups.registerConsumer(topic, consumerGroup);
     }
   }
 
   private void handle(Received message, InboxHandler work) throws Exception {
-    Optional<Stamp> stamp = stamp(message);
+    Optional<Stamp> stamp = originalStamp(message);
     Optional<KeyNumber> number = stamp.flatMap(Stamp::keyNumber);
     Optional<String> key = message.key();
     if (stamp.isEmpty() || number.isEmpty() || key.isEmpty()) {
-      unnumbered(message, work);
+      handleUnnumbered(message, work);
       return;
     }
     KeyOfSource of =
         new KeyOfSource(message.topic(), stamp.get().source(), stamp.get().epoch(), key.get());
     warnOnceOfProducerCounts();
-    purge.throttle(1);
+    purge.throttleWriter(1);
     VersionClaim claim =
         new VersionClaim(rows, proofs, rule, retries, of, stamp.get(), message.origin());
     try {
-      run.run(List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
+      runner.processOnce(
+          List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
     } catch (Throwable failure) {
-      claim.failed();
+      claim.onFailed();
       if (!(failure instanceof Postponed) && claim.mayBeOvertaken()) {
         recordFailure(claim, failure);
       }
       throw failure;
     }
-    claim.committed();
+    claim.onCommitted();
     // For other topics the group may have a guard that remembers for longer.
-    sweep.own(RowKey.shown(message.topic()));
-    purge.used();
-    ended(claim, UserText.escaped(RowKey.shown(message.id())));
+    sweep.addOwner(RowKey.truncateName(message.topic()));
+    purge.startPassIfDue();
+    reportVerdict(claim, UserText.escape(RowKey.truncateName(message.id())));
   }
 
   /** A message must not become a dead letter before later messages know that they must wait. */
@@ -197,14 +202,14 @@ public final class JdbcVersionGuard {
     boolean interrupted = Thread.interrupted(); // a pool gives an interrupted thread no connection
     try {
       transactions.run(
-          "Recording the failure of " + claim.described(),
+          "Recording the failure of " + claim.describeMessage(),
           transaction -> {
             claim.recordUnapplied(transaction);
             return true;
           });
     } catch (JdbcStoreException unrecorded) {
       unrecorded.addSuppressed(failure);
-      throw new Postponed(MEMORY + ": " + unrecorded.getMessage(), unrecorded);
+      throw new Postponed(DESCRIPTION + ": " + unrecorded.getMessage(), unrecorded);
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -213,7 +218,7 @@ public final class JdbcVersionGuard {
   }
 
   private void warnOnceOfProducerCounts() {
-    if (rule.epochs() == VersionRule.Epochs.APART
+    if (rule.epochMode() == VersionRule.Epochs.APART
         && warnedOfProducerCounts.compareAndSet(false, true)) {
       log.warn(
           "Group {}: the version guard follows the numbers that each producer counts in its memory."
@@ -228,7 +233,7 @@ public final class JdbcVersionGuard {
    * Returns the stamp of the message's first sender. A replay of dead letters has numbers of its
    * own, which are unrelated to the original ones.
    */
-  private static Optional<Stamp> stamp(Received message) {
+  private static Optional<Stamp> originalStamp(Received message) {
     String replayed = message.headers().get(DeadLetterHeaders.REPLAYED_STAMP);
     if (replayed != null) {
       return StampCodec.read(replayed);
@@ -237,14 +242,14 @@ public final class JdbcVersionGuard {
     return byReplay ? Optional.empty() : message.stamp();
   }
 
-  private void unnumbered(Received message, InboxHandler work) throws Exception {
+  private void handleUnnumbered(Received message, InboxHandler work) throws Exception {
     if (!passesUnnumbered) {
       throw new Unprocessable(
           "A version guard orders messages by the sequence numbers of their keys, but this one has"
               + " none: it has no key, or no readable stamp. Send it with a key by a producer of"
               + " Bowline, or accept such messages by passUnnumbered()");
     }
-    run.run(
+    runner.processOnce(
         List.of(message),
         (transaction, all) -> all,
         (fresh, connection) -> work.handle(message, connection));
@@ -254,18 +259,18 @@ public final class JdbcVersionGuard {
    * Counts and logs the verdict that was committed for a message, and throws if the message is
    * refused or must wait.
    */
-  private void ended(VersionClaim claim, String id) {
+  private void reportVerdict(VersionClaim claim, String id) {
     switch (claim.verdict()) {
       case APPLY -> {}
       case APPLY_PAST_HOLE -> {
-        pastHoles.increment();
-        if (warnings.allows("hole")) {
+        appliedPastHoleCount.increment();
+        if (warningLimiter.allows("hole")) {
           log.warn(
               "Group {}: {} was processed although numbers after {} are missing, as configured."
                   + " Logged at most once a minute",
               group,
-              claim.described(),
-              claim.state().last());
+              claim.describeMessage(),
+              claim.stateBefore().lastNumber());
         }
       }
       case APPLY_ADMITTED ->
@@ -273,26 +278,26 @@ public final class JdbcVersionGuard {
               "Group {}: message {}, {}, was admitted and is processed out of order",
               group,
               id,
-              claim.described());
+              claim.describeMessage());
       case DUPLICATE -> duplicates.increment();
-      case ASSUMED_DUPLICATE -> assumed(claim, id);
-      case USED -> throw refusal(claim, id, used(claim));
-      case LATE -> throw refusal(claim, id, late(claim));
-      case BACK -> throw refusal(claim, id, back(claim));
-      case WAIT -> throw new OutOfTurn("Too early: " + waits(claim));
+      case ASSUMED_DUPLICATE -> reportAssumedDuplicate(claim, id);
+      case USED -> throw reportRefusal(claim, id, describeUsedNumber(claim));
+      case LATE -> throw reportRefusal(claim, id, describeLateMessage(claim));
+      case BACK -> throw reportRefusal(claim, id, describeNumberReset(claim));
+      case WAIT -> throw new OutOfTurn("Too early: " + describeMissingNumbers(claim));
       case MISSING ->
           throw new VersionMissing(
               "Timed out: "
-                  + waits(claim)
+                  + describeMissingNumbers(claim)
                   + ". If the missing message is lost or dead-lettered, replay it, or skip it by"
                   + " skip(…) of the version guard; then replay this one");
     }
   }
 
-  private void assumed(VersionClaim claim, String id) {
+  private void reportAssumedDuplicate(VersionClaim claim, String id) {
     duplicates.increment();
     assumedDuplicates.increment();
-    if (warnings.allows("assumed")) {
+    if (warningLimiter.allows("assumed")) {
       log.warn(
           "Group {}: message {}, {}, is acknowledged as a duplicate by its number alone, since an"
               + " earlier version of Bowline processed that number and kept no id. If the numbers"
@@ -300,47 +305,50 @@ public final class JdbcVersionGuard {
               + " most once a minute",
           group,
           id,
-          claim.described());
+          claim.describeMessage());
     }
   }
 
-  private Unprocessable refusal(VersionClaim claim, String id, String why) {
-    refused.increment();
+  private Unprocessable reportRefusal(VersionClaim claim, String id, String why) {
+    refusedCount.increment();
     String reason =
         why
             + ". If its effect is missing, call admit(\""
             + id
             + "\") of the version guard and replay it: it is then processed once, out of order";
-    if (warnings.allows(claim.verdict().name())) {
+    if (warningLimiter.allows(claim.verdict().name())) {
       log.warn(
           "Group {}: message {} is refused: {}. Logged at most once a minute", group, id, reason);
     }
     return new Unprocessable(reason);
   }
 
-  private String used(VersionClaim claim) {
+  private String describeUsedNumber(VersionClaim claim) {
     return ("%s is used, and the key is at number %d, but this message is not recorded as"
             + " processed: either the number was assigned twice, as after a restore of the"
             + " sender's database, or this is a duplicate of a message that was processed more"
             + " than %s ago (remembers)")
-        .formatted(claim.described(), claim.state().last(), Durations.words(proofs.remembers()));
+        .formatted(
+            claim.describeMessage(),
+            claim.stateBefore().lastNumber(),
+            Durations.format(proofs.retention()));
   }
 
-  private static String waits(VersionClaim claim) {
+  private static String describeMissingNumbers(VersionClaim claim) {
     return "%s was received, but some numbers after %d are missing"
-        .formatted(claim.described(), claim.state().last());
+        .formatted(claim.describeMessage(), claim.stateBefore().lastNumber());
   }
 
-  private static String late(VersionClaim claim) {
+  private static String describeLateMessage(VersionClaim claim) {
     return "%s comes late: it was skipped, by its producer or here, and the key is at number %d"
-        .formatted(claim.described(), claim.state().last());
+        .formatted(claim.describeMessage(), claim.stateBefore().lastNumber());
   }
 
-  private static String back(VersionClaim claim) {
+  private static String describeNumberReset(VersionClaim claim) {
     return ("%s is of a later producer than number %d, but not above it: either its producer does"
             + " not take numbers from a store (keySequences), as throughEpochs() requires, or"
             + " that store was reset")
-        .formatted(claim.described(), claim.state().last());
+        .formatted(claim.describeMessage(), claim.stateBefore().lastNumber());
   }
 
   /** How many duplicates this object has received. */
@@ -358,14 +366,14 @@ public final class JdbcVersionGuard {
 
   /** How often this object refused a message because its number was used or skipped. */
   public long refused() {
-    return refused.sum();
+    return refusedCount.sum();
   }
 
   /**
    * Allows a message that was refused because its number was used or skipped to be processed once,
    * out of order, when it arrives again: call this, then replay its dead letter. It holds for all
    * members of the group. Check first that the effect is missing: a duplicate that is older than
-   * {@link JdbcVersionGuardBuilder#remembers} is refused in the same way.
+   * {@link JdbcVersionGuardBuilder#retention} is refused in the same way.
    *
    * @return true if it is admitted, also by an earlier call; false, and nothing is changed, if the
    *     group has not refused such a message within {@code remembers}; after a replay it is refused
@@ -381,7 +389,7 @@ public final class JdbcVersionGuard {
 
   /** How often this object processed a message although earlier numbers were missing. */
   public long pastHoles() {
-    return pastHoles.sum();
+    return appliedPastHoleCount.sum();
   }
 
   /**
@@ -399,7 +407,7 @@ public final class JdbcVersionGuard {
     }
     return transactions.run(
         "Looking for waiting keys of group " + group,
-        transaction -> rows.waiting(transaction, most));
+        transaction -> rows.listWaitingKeys(transaction, most));
   }
 
   /**
@@ -418,14 +426,18 @@ public final class JdbcVersionGuard {
         "Skipping numbers of key " + key.key() + " up to " + upTo,
         transaction -> {
           VersionRows.Row known =
-              rows.lock(transaction, row)
+              rows.readAndLock(transaction, row)
                   .orElseThrow(() -> new IllegalArgumentException("Unknown key: " + key));
           VersionState before = known.state();
-          if (upTo <= before.last()) {
+          if (upTo <= before.lastNumber()) {
             return false;
           }
-          NumberRanges skipped = before.without().with(before.last() + 1, upTo);
-          rows.save(transaction, row, known, before.at(upTo, before.epoch(), skipped, known.now()));
+          NumberRanges skipped = before.skippedNumbers().withRange(before.lastNumber() + 1, upTo);
+          rows.save(
+              transaction,
+              row,
+              known,
+              before.advanceTo(upTo, before.epoch(), skipped, known.readAtMillis()));
           return true;
         });
   }

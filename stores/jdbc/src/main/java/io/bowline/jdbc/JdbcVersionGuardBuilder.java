@@ -9,26 +9,26 @@ import javax.sql.DataSource;
 
 /** Settings of a {@link JdbcVersionGuard}, each with a safe default. Not thread-safe. */
 public final class JdbcVersionGuardBuilder {
-  /** The default {@link #waits}: 5 min, longer than a successful send can take. */
+  /** The default {@link #maxWait}: 5 min, longer than a successful send can take. */
   public static final Duration DEFAULT_WAITS = Duration.ofMinutes(5);
 
   /** The default {@link #timeout}: 30 s. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The default {@link #remembers}: 15 days, as for an inbox. */
+  /** The default {@link #retention}: 15 days, as for an inbox. */
   public static final Duration DEFAULT_REMEMBERS = JdbcInboxBuilder.DEFAULT_REMEMBERS;
 
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
-  private static final Duration LONGEST = Duration.ofDays(3_650);
+  private static final Duration MAX_DURATION = Duration.ofDays(3_650);
 
   final DataSource database;
   final String group;
   Duration timeout = DEFAULT_TIMEOUT;
-  Duration remembers = DEFAULT_REMEMBERS;
+  Duration retention = DEFAULT_REMEMBERS;
   boolean passesUnnumbered;
-  private Duration waits = DEFAULT_WAITS;
-  private Epochs epochs = Epochs.APART;
-  private boolean beginsAnywhere;
+  private Duration maxWait = DEFAULT_WAITS;
+  private Epochs epochMode = Epochs.APART;
+  private boolean acceptsAnyFirstNumber;
   private boolean acceptsHoles;
 
   JdbcVersionGuardBuilder(DataSource database, String group) {
@@ -47,7 +47,7 @@ public final class JdbcVersionGuardBuilder {
    * that counts in memory all the same are recognised, and fail as {@code Unprocessable}.
    */
   public JdbcVersionGuardBuilder throughEpochs() {
-    this.epochs = Epochs.ON;
+    this.epochMode = Epochs.ON;
     return this;
   }
 
@@ -57,7 +57,7 @@ public final class JdbcVersionGuardBuilder {
    * one sent, under the same ids and numbers, and they count as duplicates. The default is off.
    */
   public JdbcVersionGuardBuilder throughOutbox() {
-    this.epochs = Epochs.AGAIN;
+    this.epochMode = Epochs.AGAIN;
     return this;
   }
 
@@ -67,7 +67,7 @@ public final class JdbcVersionGuardBuilder {
    * {@link #throughOutbox}, with a message that its producer marked as the first.
    */
   public JdbcVersionGuardBuilder beginAnywhere() {
-    this.beginsAnywhere = true;
+    this.acceptsAnyFirstNumber = true;
     return this;
   }
 
@@ -83,7 +83,7 @@ public final class JdbcVersionGuardBuilder {
       throw new IllegalArgumentException(
           "waits of a version guard is not negative, but it was " + longest);
     }
-    this.waits = longest.compareTo(LONGEST) < 0 ? longest : LONGEST;
+    this.maxWait = longest.compareTo(MAX_DURATION) < 0 ? longest : MAX_DURATION;
     return this;
   }
 
@@ -100,7 +100,7 @@ public final class JdbcVersionGuardBuilder {
       throw new IllegalArgumentException(
           "remembers of a version guard is at least 1 ms, but it was " + least);
     }
-    this.remembers = least.compareTo(LONGEST) < 0 ? least : LONGEST;
+    this.retention = least.compareTo(MAX_DURATION) < 0 ? least : MAX_DURATION;
     return this;
   }
 
@@ -140,8 +140,8 @@ public final class JdbcVersionGuardBuilder {
     return this;
   }
 
-  VersionRule rule() {
-    return new VersionRule(epochs, beginsAnywhere, waits.toMillis(), acceptsHoles);
+  VersionRule buildRule() {
+    return new VersionRule(epochMode, acceptsAnyFirstNumber, maxWait.toMillis(), acceptsHoles);
   }
 
   /** Creates the guard. The database is not used before the first message. */

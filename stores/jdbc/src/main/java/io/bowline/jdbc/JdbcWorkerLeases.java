@@ -18,7 +18,7 @@ import javax.sql.DataSource;
  * used. An additional row for each name, with worker −1, only serves as a lock. Thread-safe.
  */
 public final class JdbcWorkerLeases implements WorkerLeases {
-  private static final Table LEASES =
+  private static final Table LEASE_TABLE =
       new Table("bowline_worker_lease", "name, worker, owner, free_at, used_up_to");
 
   private final Transactions transactions;
@@ -38,7 +38,7 @@ public final class JdbcWorkerLeases implements WorkerLeases {
    */
   public static JdbcWorkerLeases in(DataSource database, String name) {
     return new JdbcWorkerLeases(
-        new Transactions(database, LEASES), ShortName.checked("worker leases", name));
+        new Transactions(database, LEASE_TABLE), ShortName.requireValid("worker leases", name));
   }
 
   @Override
@@ -46,8 +46,8 @@ public final class JdbcWorkerLeases implements WorkerLeases {
     return transactions.run(
         "Taking a worker id of " + name,
         transaction -> {
-          transaction.commitToDisk();
-          return new LeaseRows(transaction, name).take(range, owner, terms);
+          transaction.requireDurableCommit();
+          return new LeaseRows(transaction, name).acquireWorkerId(range, owner, terms);
         });
   }
 
@@ -56,7 +56,7 @@ public final class JdbcWorkerLeases implements WorkerLeases {
     return transactions.run(
         "Renewing worker id " + lease.worker() + " of " + name,
         transaction -> {
-          transaction.commitToDisk();
+          transaction.requireDurableCommit();
           return new LeaseRows(transaction, name).renew(lease, terms);
         });
   }
@@ -66,7 +66,7 @@ public final class JdbcWorkerLeases implements WorkerLeases {
     transactions.run(
         "Releasing worker id " + lease.worker() + " of " + name,
         transaction -> {
-          new LeaseRows(transaction, name).giveBack(lease, terms);
+          new LeaseRows(transaction, name).release(lease, terms);
           return true;
         });
   }

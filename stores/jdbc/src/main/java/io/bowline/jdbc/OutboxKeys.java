@@ -28,7 +28,7 @@ public final class OutboxKeys {
 
   private OutboxKeys(DataSource database, String outbox) {
     this.transactions = new Transactions(database, OutboxTables.ROWS, OutboxTables.PARKED);
-    this.outbox = ShortName.checked("an outbox", outbox);
+    this.outbox = ShortName.requireValid("an outbox", outbox);
   }
 
   /**
@@ -47,7 +47,7 @@ public final class OutboxKeys {
    */
   public static List<String> outboxes(DataSource database, int most) {
     return new Transactions(database, OutboxTables.ROWS, OutboxTables.PARKED)
-        .run("Listing the outboxes", t -> OutboxSearch.names(t, most));
+        .run("Listing the outboxes", t -> OutboxSearch.listOutboxNames(t, most));
   }
 
   /**
@@ -61,8 +61,8 @@ public final class OutboxKeys {
    * @throws IllegalArgumentException if the topic or the reason is blank
    */
   public boolean park(String topic, String key, String reason) {
-    Names.required("topic", topic);
-    Names.required("reason", reason);
+    Names.requireNonBlank("topic", topic);
+    Names.requireNonBlank("reason", reason);
     Objects.requireNonNull(key);
     return transactions.run(
         "Parking a key of outbox " + outbox,
@@ -80,8 +80,8 @@ public final class OutboxKeys {
         "Looking for outbox " + outbox,
         t ->
             new OutboxLanes(t, outbox).hasLanes()
-                || new OutboxRows(t, outbox).count(1) > 0
-                || !new OutboxParking(t, outbox).parked(1).isEmpty());
+                || new OutboxRows(t, outbox).countUpTo(1) > 0
+                || !new OutboxParking(t, outbox).listParked(1).isEmpty());
   }
 
   /** The token under which a key is listed while it is parked. Does not use the database. */

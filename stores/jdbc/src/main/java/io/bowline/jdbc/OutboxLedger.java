@@ -44,29 +44,30 @@ public final class OutboxLedger {
   static final int ROWS_AT_ONCE = 500;
 
   /** Limits the size of a gap to resend, since the ids of its messages are held in memory. */
-  private static final int LARGEST_GAP = 100_000;
+  private static final int MAX_GAP_MESSAGES = 100_000;
 
   private final Transactions transactions;
   private final String outbox;
   private final @Nullable String source;
-  private final Runnable wake;
+  private final Runnable wakeRelays;
   private final boolean dryRun;
 
-  OutboxLedger(Transactions transactions, String outbox, @Nullable String source, Runnable wake) {
-    this(transactions, outbox, source, wake, false);
+  OutboxLedger(
+      Transactions transactions, String outbox, @Nullable String source, Runnable wakeRelays) {
+    this(transactions, outbox, source, wakeRelays, false);
   }
 
   private OutboxLedger(
       Transactions transactions,
       String outbox,
       @Nullable String source,
-      Runnable wake,
+      Runnable wakeRelays,
       boolean dryRun) {
     this.dryRun = dryRun;
     this.transactions = transactions;
     this.outbox = outbox;
     this.source = source;
-    this.wake = wake;
+    this.wakeRelays = wakeRelays;
   }
 
   /** A ledger whose {@code resend} methods change nothing, and return what they would resend. */
@@ -88,11 +89,12 @@ public final class OutboxLedger {
     SortedMap<Long, String> recorded =
         transactions.run(
             "Looking for the messages of a gap in outbox " + outbox,
-            t -> new NumberRows(t, outbox).of(gap, LARGEST_GAP + 1));
-    if (recorded.size() > LARGEST_GAP) {
-      throw notResent(
+            t -> new NumberRows(t, outbox).findMessageIds(gap, MAX_GAP_MESSAGES + 1));
+    if (recorded.size() > MAX_GAP_MESSAGES) {
+      throw cannotResendError(
           gap,
-          "it has more than %d messages. Resend them by time, in parts".formatted(LARGEST_GAP));
+          "it has more than %d messages. Resend them by time, in parts"
+              .formatted(MAX_GAP_MESSAGES));
     }
     return recorded.isEmpty() ? resendByKeys(gap) : resendRecorded(gap, recorded);
   }
@@ -100,13 +102,13 @@ public final class OutboxLedger {
   private Resent<KeyNumbers> resendRecorded(Gap gap, SortedMap<Long, String> recorded) {
     List<Resent<String>> parts = new ArrayList<>();
     for (List<String> some :
-        IdList.parts(recorded.values().stream().distinct().toList(), ROWS_AT_ONCE)) {
+        IdList.partition(recorded.values().stream().distinct().toList(), ROWS_AT_ONCE)) {
       parts.add(
-          resent(
+          runResend(
               some.size() + " messages",
               t -> new SentRows(t, outbox, dryRun).resend(gap.topic(), some)));
     }
-    Resent<String> all = joined(parts);
+    Resent<String> all = mergeResults(parts);
     recorded.values().removeIf(Set.copyOf(all.missing())::contains);
     NumberSet missing = new NumberSet();
     missing.add(gap.from(), gap.to());
@@ -114,34 +116,34 @@ public final class OutboxLedger {
     return new Resent<>(
         all.resent(),
         all.waiting(),
-        missing.ranges(missing.count()).stream()
+        missing.ranges(missing.rangeCount()).stream()
             .map(range -> new KeyNumbers("", range.from(), range.to()))
             .toList());
   }
 
   private Resent<KeyNumbers> resendByKeys(Gap gap) {
     if (gap.keys().isEmpty()) {
-      throw notResent(
+      throw cannotResendError(
           gap,
           "it names no keys, and its numbers are not recorded there, as for a loss that the broker"
               + " revealed, another sender, or a database without the table bowline_outbox_number."
               + " Resend what was sent at that time");
     }
     if (source != null && !source.equals(gap.source())) {
-      throw notResent(gap, "the numbers of this outbox are those of source " + source);
+      throw cannotResendError(gap, "the numbers of this outbox are those of source " + source);
     }
     long named = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
     if (named < gap.to() - gap.from() + 1) {
-      throw notResent(
+      throw cannotResendError(
           gap,
           "it names the keys of only "
               + named
               + " of its messages. Resend those by resend(topic, numbers), and the others by id");
     }
-    return joined(gap.keys().stream().map(numbers -> resend(gap.topic(), numbers)).toList());
+    return mergeResults(gap.keys().stream().map(numbers -> resend(gap.topic(), numbers)).toList());
   }
 
-  private IllegalArgumentException notResent(Gap gap, String why) {
+  private IllegalArgumentException cannotResendError(Gap gap, String why) {
     return new IllegalArgumentException(
         "Nothing of " + gap + " was resent from outbox " + outbox + ": " + why);
   }
@@ -172,13 +174,13 @@ public final class OutboxLedger {
       long to = Math.min(numbers.to(), from + ROWS_AT_ONCE - 1);
       KeyNumbers some = new KeyNumbers(numbers.key(), from, to);
       parts.add(
-          resent("key " + some.key(), t -> new SentRows(t, outbox, dryRun).resend(topic, some)));
+          runResend("key " + some.key(), t -> new SentRows(t, outbox, dryRun).resend(topic, some)));
     }
-    Resent<Long> all = joined(parts);
-    return new Resent<>(all.resent(), all.waiting(), ranges(numbers.key(), all.missing()));
+    Resent<Long> all = mergeResults(parts);
+    return new Resent<>(all.resent(), all.waiting(), toRanges(numbers.key(), all.missing()));
   }
 
-  private static List<KeyNumbers> ranges(String key, List<Long> ascending) {
+  private static List<KeyNumbers> toRanges(String key, List<Long> ascending) {
     List<KeyNumbers> ranges = new ArrayList<>();
     for (long number : ascending) {
       int last = ranges.size() - 1;
@@ -210,11 +212,11 @@ public final class OutboxLedger {
               + ": ask for them in parts");
     }
     List<Resent<String>> parts = new ArrayList<>();
-    for (List<String> some : IdList.parts(inOrder(ids), ROWS_AT_ONCE)) {
+    for (List<String> some : IdList.partition(sortBySendOrder(ids), ROWS_AT_ONCE)) {
       parts.add(
-          resent(some.size() + " messages", t -> new SentRows(t, outbox, dryRun).resend(some)));
+          runResend(some.size() + " messages", t -> new SentRows(t, outbox, dryRun).resend(some)));
     }
-    return joined(parts);
+    return mergeResults(parts);
   }
 
   /**
@@ -227,25 +229,25 @@ public final class OutboxLedger {
    * @throws JdbcStoreException if the database fails
    */
   public List<String> ids(String topic, Instant from, Instant until, int most) {
-    Names.required("topic", topic);
+    Names.requireNonBlank("topic", topic);
     if (most < 0) {
       throw new IllegalArgumentException(
           "The number of ids to list must not be negative, but it was " + most);
     }
     return transactions.run(
         "Looking for sent messages of outbox " + outbox,
-        t -> new SentRows(t, outbox).between(topic, from, until, most));
+        t -> new SentRows(t, outbox).findIdsSentBetween(topic, from, until, most));
   }
 
-  private List<String> inOrder(List<String> ids) {
+  private List<String> sortBySendOrder(List<String> ids) {
     return ids.size() <= ROWS_AT_ONCE
         ? ids
         : transactions.run(
             "Looking for sent messages of outbox " + outbox,
-            t -> new SentRows(t, outbox).sortBySending(ids));
+            t -> new SentRows(t, outbox).sortBySendOrder(ids));
   }
 
-  private static <T> Resent<T> joined(List<Resent<T>> parts) {
+  private static <T> Resent<T> mergeResults(List<Resent<T>> parts) {
     List<String> resent = new ArrayList<>();
     List<String> waiting = new ArrayList<>();
     List<T> missing = new ArrayList<>();
@@ -257,10 +259,10 @@ public final class OutboxLedger {
     return new Resent<>(resent, waiting, missing);
   }
 
-  private <T> Resent<T> resent(String what, Transactions.Work<Resent<T>> work) {
+  private <T> Resent<T> runResend(String what, Transactions.Work<Resent<T>> work) {
     Resent<T> answer =
         transactions.run("Sending " + what + " of outbox " + outbox + " again", work);
-    wake.run();
+    wakeRelays.run();
     return answer;
   }
 
@@ -280,28 +282,30 @@ public final class OutboxLedger {
       throw new IllegalArgumentException(
           "The age of messages to purge must not be negative, but it was " + older);
     }
-    if (hasNumbers()) {
-      sweep(NumberRows.aged(outbox), older).all(older);
+    if (hasNumberTable()) {
+      newSweep(NumberRows.purgeableRows(outbox), older).deleteOlderThan(older);
     }
-    return sweep(SentRows.aged(outbox), older).all(older);
+    return newSweep(SentRows.purgeableRows(outbox), older).deleteOlderThan(older);
   }
 
   /** Whether the optional table of lane numbers can be read. */
-  private boolean hasNumbers() {
+  private boolean hasNumberTable() {
     return transactions.run(
         "Looking for the lane numbers of outbox " + outbox, OutboxTables.NUMBERS::isReadable);
   }
 
-  private Sweep sweep(AgedRows rows, Duration older) {
-    return new Sweep(transactions, rows, older, Sweep.ROWS_AT_ONCE);
+  private Sweep newSweep(AgedRows rows, Duration older) {
+    return new Sweep(transactions, rows, older, Sweep.DEFAULT_PAGE_SIZE);
   }
 
   /** Starts to delete sent messages in the background once their retention has passed. */
-  Purge purging(Duration older, Duration every) {
-    Sweep numbers = sweep(NumberRows.aged(outbox), older);
+  Purge startPurge(Duration retention, Duration interval) {
+    Sweep numbers = newSweep(NumberRows.purgeableRows(outbox), retention);
     return new Purge()
-        .add(OutboxTables.SENT.name(), sweep(SentRows.aged(outbox), older))
-        .add(OutboxTables.NUMBERS.name(), () -> hasNumbers() ? numbers.next() : Purge.Step.DONE)
-        .every(every);
+        .addTask(OutboxTables.SENT.name(), newSweep(SentRows.purgeableRows(outbox), retention))
+        .addTask(
+            OutboxTables.NUMBERS.name(),
+            () -> hasNumberTable() ? numbers.runStep() : Purge.Step.DONE)
+        .scheduleEvery(interval);
   }
 }

@@ -46,7 +46,7 @@ import javax.sql.DataSource;
  */
 @SuppressWarnings("deprecation") // the superseded methods of a store keep working
 abstract class RelayOperations implements SeekableOutboxStore, AtRisk, PlacementStore.Source {
-  private static final Duration PURGED_EVERY = Duration.ofMinutes(1);
+  private static final Duration PURGE_INTERVAL = Duration.ofMinutes(1);
 
   final DataSource database;
   final String name;
@@ -54,8 +54,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   final OutboxSettings settings;
   final Transactions transactions;
   final OutboxSchedule schedule;
-  private final Transactions numbers;
-  private final AbandonedMarks marks;
+  private final Transactions numberTransactions;
+  private final AbandonedMarks abandonedMarks;
 
   RelayOperations(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
@@ -63,9 +63,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     this.name = name;
     this.listeners = listeners;
     this.settings = settings;
-    this.transactions = new Transactions(database, settings.tables());
-    this.numbers = new Transactions(database, OutboxTables.NUMBERS);
-    this.marks = new AbandonedMarks(transactions, name, settings.source());
+    this.transactions = new Transactions(database, settings.tablesForRelay());
+    this.numberTransactions = new Transactions(database, OutboxTables.NUMBERS);
+    this.abandonedMarks = new AbandonedMarks(transactions, name, settings.source());
     this.schedule = new OutboxSchedule(database, name, settings);
   }
 
@@ -73,16 +73,16 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    * Runs a transaction on the waiting rows. Their table is nearly always analyzed while it is
    * almost empty, and plans for such a table would scan all of a backlog for each lane.
    */
-  final <T> T byIndexes(String what, Transactions.Work<T> work) {
+  final <T> T runUsingIndexes(String what, Transactions.Work<T> work) {
     return transactions.run(
         what,
         t -> {
-          t.useIndexes();
-          return work.in(t);
+          t.forceIndexes();
+          return work.runIn(t);
         });
   }
 
-  final OutboxLedger ledger() {
+  final OutboxLedger newLedger() {
     return new OutboxLedger(
         new Transactions(database, OutboxTables.ROWS, OutboxTables.SENT),
         name,
@@ -99,22 +99,23 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     Runnable own = () -> woken.run(); // a separate object for each relay
     listeners.add(own);
     List<Purge> purges = new ArrayList<>();
-    Duration kept = settings.kept();
+    Duration kept = settings.sentRetention();
     if (kept != null) {
-      purges.add(ledger().purging(kept, PURGED_EVERY));
+      purges.add(newLedger().startPurge(kept, PURGE_INTERVAL));
     }
     String source = settings.source();
-    if (source != null && !settings.forgotten().isEmpty()) {
-      purges.add(IdleKeys.purging(transactions, name, source, settings.forgotten()));
+    if (source != null && !settings.keyIdleTimeByTopic().isEmpty()) {
+      purges.add(IdleKeys.startPurge(transactions, name, source, settings.keyIdleTimeByTopic()));
     }
     if (source != null && !(database instanceof H2File)) {
-      purges.add(marks.startSearches());
+      purges.add(abandonedMarks.startSearches());
     }
     return new RelayPurges(purges, () -> listeners.remove(own));
   }
 
   /** The purges that run as long as a relay listens. */
-  private record RelayPurges(List<Purge> purges, Runnable leave) implements Listening, Purging {
+  private record RelayPurges(List<Purge> purges, Runnable removeListener)
+      implements Listening, Purging {
     @Override
     public Duration purgeLag() {
       return purges.stream().map(Purge::purgeLag).max(Duration::compareTo).orElse(Duration.ZERO);
@@ -122,7 +123,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
 
     @Override
     public void close() {
-      leave.run();
+      removeListener.run();
       purges.forEach(Purge::close);
     }
   }
@@ -152,7 +153,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public Standing beat(String relay, Duration lease) {
     return transactions.run(
-        "Renewing the lanes of outbox " + name, t -> new OutboxLanes(t, name).beat(relay, lease));
+        "Renewing the lanes of outbox " + name,
+        t -> new OutboxLanes(t, name).renewLeases(relay, lease));
   }
 
   /**
@@ -173,7 +175,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public List<LaneLease> take(String relay, int most, Duration lease) {
     return transactions.run(
-        "Taking lanes of outbox " + name, t -> new OutboxLanes(t, name).take(relay, most, lease));
+        "Taking lanes of outbox " + name,
+        t -> new OutboxLanes(t, name).acquireFreeLanes(relay, most, lease));
   }
 
   /**
@@ -194,7 +197,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public void giveBack(List<LaneLease> leases) {
     transactions.run(
-        "Releasing lanes of outbox " + name, t -> new OutboxLanes(t, name).giveBack(leases));
+        "Releasing lanes of outbox " + name, t -> new OutboxLanes(t, name).releaseLeases(leases));
   }
 
   /**
@@ -203,12 +206,13 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public void leave(String relay) {
-    transactions.run("Leaving outbox " + name, t -> new OutboxLanes(t, name).leave(relay));
+    transactions.run(
+        "Leaving outbox " + name, t -> new OutboxLanes(t, name).deregisterRelay(relay));
   }
 
   /** Ends all leases: their owners cannot be running any more. */
   void freeLanes() {
-    transactions.run("Freeing outbox " + name, t -> new OutboxLanes(t, name).freeAll());
+    transactions.run("Freeing outbox " + name, t -> new OutboxLanes(t, name).deregisterAllRelays());
   }
 
   /**
@@ -217,7 +221,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public List<Integer> ready(String relay) {
-    return byIndexes("Querying outbox " + name, t -> new OutboxRows(t, name).ready(relay));
+    return runUsingIndexes(
+        "Querying outbox " + name, t -> new OutboxRows(t, name).findLanesWithRows(relay));
   }
 
   /**
@@ -244,7 +249,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public LanePages readFrom(List<LaneSeek> seeks, long bytes) {
-    return byIndexes("Reading outbox " + name, t -> new LaneScan(t, name).read(seeks, bytes));
+    return runUsingIndexes("Reading outbox " + name, t -> new LaneScan(t, name).read(seeks, bytes));
   }
 
   /**
@@ -287,7 +292,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public long sumOfIds(LaneLease lease, long last) {
-    return byIndexes(
+    return runUsingIndexes(
         "Checking lane " + lease.lane() + " of outbox " + name,
         t -> new LaneScan(t, name).sumOfIds(lease.lane(), last, List.of()));
   }
@@ -307,7 +312,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
-    return byIndexes(
+    return runUsingIndexes(
         "Deleting sent messages of outbox " + name,
         t -> new ConfirmedDeletion(t, name, keepsSent()).deleteByIds(confirmed));
   }
@@ -318,7 +323,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
-    return byIndexes(
+    return runUsingIndexes(
         "Deleting sent messages of outbox " + name,
         t -> new ConfirmedDeletion(t, name, keepsSent()).deleteIfUnchanged(confirmed));
   }
@@ -329,7 +334,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public boolean keepsSent() {
-    return settings.kept() != null;
+    return settings.sentRetention() != null;
   }
 
   /**
@@ -338,9 +343,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public void recordNumbers(Map<SentChain, Map<Long, String>> confirmed) {
-    numbers.run(
+    numberTransactions.run(
         "Recording the lane numbers of outbox " + name,
-        t -> new NumberRows(t, name).add(confirmed));
+        t -> new NumberRows(t, name).recordNumbers(confirmed));
   }
 
   /**
@@ -361,9 +366,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public Pending pending(int most) {
     Pending pending =
-        byIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).pending(most));
+        runUsingIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).countPending(most));
     if (pending.rows() > 0) {
-      marks.requestSearch();
+      abandonedMarks.requestSearch();
     }
     return pending;
   }

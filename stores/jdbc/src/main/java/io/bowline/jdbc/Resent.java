@@ -26,6 +26,9 @@ public record Resent<T>(List<String> resent, List<String> waiting, List<T> missi
   @Override
   public String toString() {
     return "Resent[resent=%s, waiting=%s, missing=%s]"
-        .formatted(UserText.listed(resent), UserText.listed(waiting), UserText.listed(missing));
+        .formatted(
+            UserText.formatList(resent),
+            UserText.formatList(waiting),
+            UserText.formatList(missing));
   }
 }

@@ -169,6 +169,6 @@ final class AgedPollsIT {
   }
 
   private long number(String query) {
-    return new Transactions(database).run("A test", transaction -> transaction.number(query));
+    return new Transactions(database).run("A test", transaction -> transaction.queryLong(query));
   }
 }

@@ -188,12 +188,13 @@ final class AgedStoresIT {
 
   private Work versionGuard() {
     Handler handler = JdbcVersionGuard.in(database, GROUP).open().handler((message, c) -> {});
-    Sweep purge = new Sweep(new Transactions(database), VersionProofs.aged(GROUP), DAY, 10);
-    purge.own(TOPIC);
+    Sweep purge =
+        new Sweep(new Transactions(database), VersionProofs.purgeableRows(GROUP), DAY, 10);
+    purge.addOwner(TOPIC);
     return id -> {
       handler.handle(message(id));
       handler.handle(message(id));
-      assertEquals(0, purge.next().deleted());
+      assertEquals(0, purge.runStep().deletedRows());
     };
   }
 

@@ -270,7 +270,7 @@ final class AllStores {
     Duration all = MINUTE.negated();
     JdbcDedupeStore dedupe = JdbcDedupeStore.in(database);
     assertInstanceOf(Answer.Done.class, dedupe.claim(new DedupeKey("orders", name, "m1")));
-    assertEquals(1, dedupe.drop(all));
+    assertEquals(1, dedupe.deleteOlderThan(all));
     assertEquals(1, JdbcAttemptStore.in(database).drop(all));
     assertEquals(1, JdbcSentLog.in(database).drop(Duration.ofDays(-3_650)));
     assertEquals(0, JdbcOutbox.in(database, name).keepSent(MINUTE).sent().purge(Duration.ZERO));

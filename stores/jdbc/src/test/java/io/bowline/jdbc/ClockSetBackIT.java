@@ -107,7 +107,7 @@ final class ClockSetBackIT {
   /** How long the last of the lanes is lent from now on, in milliseconds. */
   private long lentFor() throws SQLException {
     Transactions transactions = new Transactions(database);
-    long now = transactions.run("A test", Transaction::now);
+    long now = transactions.run("A test", Transaction::queryNowMillis);
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement();
         ResultSet row =

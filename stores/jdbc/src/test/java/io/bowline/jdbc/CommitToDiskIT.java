@@ -33,7 +33,7 @@ final class CommitToDiskIT {
         transactions.run(
             "A test",
             transaction -> {
-              transaction.commitToDisk();
+              transaction.requireDurableCommit();
               return setting(transaction);
             }));
   }

@@ -51,7 +51,7 @@ final class Deadlock implements AutoCloseable {
   /** Makes the transaction of this connection lose, and catches the failure. */
   void defeat(Connection victim) throws Exception {
     SQLException lost = defeat(victim, () -> execute(victim, update(2)));
-    assertTrue(Dialect.state(lost).startsWith("40"), lost::toString);
+    assertTrue(Dialect.sqlStateOf(lost).startsWith("40"), lost::toString);
   }
 
   /**
@@ -84,7 +84,7 @@ final class Deadlock implements AutoCloseable {
   private boolean waits(Thread thread, Connection victim) throws SQLException {
     return switch (kind) {
       case POSTGRESQL ->
-          Dialects.POSTGRESQL.ask(
+          Dialects.POSTGRESQL.queryBoolean(
               victim,
               "select count(*) > 0 from pg_locks where not granted"
                   + " and pg_backend_pid() = any (pg_blocking_pids(pid))");

@@ -74,7 +74,9 @@ final class DerivedIdsIT {
   }
 
   private Dialect dialect(Connection connection) throws SQLException {
-    return new Transactions(fixture.database, InboxRows.TABLE).kind(connection).dialect();
+    return new Transactions(fixture.database, InboxRows.TABLE)
+        .detectDatabaseKind(connection)
+        .dialect();
   }
 
   /** Inserts the row of the released versions; whether they would call the handler. */

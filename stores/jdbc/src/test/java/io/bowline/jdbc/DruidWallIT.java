@@ -56,9 +56,9 @@ final class DruidWallIT {
               .run(
                   "Counting",
                   transaction -> {
-                    long before = transaction.number(count);
+                    long before = transaction.queryLong(count);
                     other.sql("insert into " + other.table + " values ('d', '')");
-                    return transaction.number(count) - before;
+                    return transaction.queryLong(count) - before;
                   });
       assertEquals(1, added);
       try (Connection next = pool.getConnection()) {

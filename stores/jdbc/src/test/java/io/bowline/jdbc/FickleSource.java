@@ -92,7 +92,7 @@ public final class FickleSource {
               Object answer = invoked(real, method, arguments);
               if (method.getName().equals("commit") && losesAnswer) {
                 losesAnswer = false;
-                FragileDatabase.cut(real);
+                FragileDatabase.breakConnection(real);
                 throw new SQLException("the connection was lost", "08006");
               }
               return answer;

@@ -61,7 +61,7 @@ final class History {
   private Map<String, List<String>> rows() {
     String recent = (now - HOUR) + " - n";
     String expired = (now - YEAR) + " - n";
-    String stamp = dialect.toTimestamp("(" + recent + ")");
+    String stamp = dialect.toTimestampSql("(" + recent + ")");
     String running = "'%s', '%s'".formatted(TOPIC, GROUP);
     String retired = "'%s', 'retired'".formatted(TOPIC);
     String id = "concat('old-', n)";

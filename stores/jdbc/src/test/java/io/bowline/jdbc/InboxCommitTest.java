@@ -139,7 +139,7 @@ final class InboxCommitTest {
     Transactions known = new Transactions(database, InboxRows.TABLE);
     Received message = fixture.message("m1");
     new InboxRun(known, "The inbox", timeout, managed ? new ConformantTransactions() : null)
-        .run(
+        .processOnce(
             List.of(message),
             new InboxRows("billing"),
             (fresh, connection) -> {

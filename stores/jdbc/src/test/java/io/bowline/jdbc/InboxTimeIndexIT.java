@@ -139,9 +139,10 @@ final class InboxTimeIndexIT {
     StoreTables tables = new StoreTables(fixture.database);
 
     long before = session.rowsRead();
-    StoreTables.Rows retired = tables.ofGroup("bowline_inbox", "orders", "retired").orElseThrow();
+    StoreTables.Rows retired =
+        tables.summarizeGroup("bowline_inbox", "orders", "retired").orElseThrow();
     long read = session.rowsRead() - before;
-    tables.remove(retired, retired.newest().minusMillis(3));
+    tables.deleteUpTo(retired, retired.newest().minusMillis(3));
 
     assertEquals(25_000, retired.count());
     assertTrue(read < 26_000, read + " rows");

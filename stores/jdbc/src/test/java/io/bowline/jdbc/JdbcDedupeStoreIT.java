@@ -50,7 +50,7 @@ final class JdbcDedupeStoreIT extends DedupeStoreConformance {
     }
     assertEquals(0, store.drop(), "they were claimed a moment ago");
     assertInstanceOf(Answer.Done.class, store.claim(message(1)));
-    assertEquals(messages, store.drop(Duration.ofMinutes(-20)));
+    assertEquals(messages, store.deleteOlderThan(Duration.ofMinutes(-20)));
     assertInstanceOf(Answer.Mine.class, store.claim(message(1)));
   }
 

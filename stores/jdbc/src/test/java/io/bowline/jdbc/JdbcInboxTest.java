@@ -158,7 +158,7 @@ final class JdbcInboxTest {
       try {
         fixture.pay("user-8", connection);
       } catch (SQLException ignored) {
-        assertEquals(SqlFailure.LOST, SqlFailure.of(Dialects.H2, ignored));
+        assertEquals(SqlFailure.LOST, SqlFailure.classify(Dialects.H2, ignored));
       }
       other.rollback();
     }
@@ -183,7 +183,7 @@ final class JdbcInboxTest {
   @Test
   void aPurgeDeletesWhatIsOlderThanItRemembersOfItsGroupAlone() throws Exception {
     JdbcInbox shipping = JdbcInbox.in(fixture.database, "shipping").purgeByHand().open();
-    int old = Sweep.ROWS_AT_ONCE + 5;
+    int old = Sweep.DEFAULT_PAGE_SIZE + 5;
     BatchHandler many = inbox.batchHandler((messages, connection) -> {});
     many.handle(messages(ids(old)));
     shipping.handler((message, connection) -> {}).handle(fixture.message("m"));

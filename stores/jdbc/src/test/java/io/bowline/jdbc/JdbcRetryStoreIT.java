@@ -28,7 +28,7 @@ final class JdbcRetryStoreIT extends RetryStoreConformance {
   protected RetryStore open() {
     RetryStore store = JdbcRetryStore.in(database);
     Interceptor patient = (method, call) -> despiteTimeouts(call);
-    return kind == KitDatabases.H2 ? patient.around(RetryStore.class, store) : store;
+    return kind == KitDatabases.H2 ? patient.wrap(RetryStore.class, store) : store;
   }
 
   /**

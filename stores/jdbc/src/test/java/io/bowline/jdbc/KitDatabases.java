@@ -67,7 +67,7 @@ enum KitDatabases {
                     .walk(
                         frames ->
                             frames.anyMatch(frame -> borrowers.contains(frame.getClassName()))))
-        .around(database);
+        .wrap(database);
   }
 
   /** Started on first use, and ended with the JVM. */

@@ -32,7 +32,7 @@ final class LargeRetryStoreIT {
   private static final int AT_ONCE = 200;
 
   /** A lease has 100 messages, which are read for their sizes, their contents and their removal. */
-  private static final int MOST_ROWS_READ = 1_000;
+  private static final int MAX_ROWS_READ = 1_000;
 
   private static final List<String> TABLES = List.of("bowline_retry_key", "bowline_retry_message");
 
@@ -100,7 +100,7 @@ final class LargeRetryStoreIT {
   private Map<String, Long> excessiveReads() throws SQLException {
     session.run(
         "update bowline_retry_key set due_at = 1 where key_name = 'long'"); // it is leased first
-    return session.readingMoreThan(MOST_ROWS_READ, calls());
+    return session.readingMoreThan(MAX_ROWS_READ, calls());
   }
 
   private static String[] ids(int count) {

@@ -95,7 +95,7 @@ final class LockWaitIT {
       new Thread(behind).start();
       assertThrows(
           TimeoutException.class,
-          () -> behind.get(Transactions.NETWORK_SECONDS + 1, TimeUnit.SECONDS));
+          () -> behind.get(Transactions.NETWORK_TIMEOUT_SECONDS + 1, TimeUnit.SECONDS));
       open.commit();
     }
     behind.get(Patience.limit().toSeconds(), TimeUnit.SECONDS);

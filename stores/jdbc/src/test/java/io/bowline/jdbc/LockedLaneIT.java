@@ -139,7 +139,7 @@ final class LockedLaneIT {
     String session =
         kind == TestDatabases.POSTGRESQL
             ? "sessions ["
-                + new Transaction(holder, Dialects.POSTGRESQL).number("select pg_backend_pid()")
+                + new Transaction(holder, Dialects.POSTGRESQL).queryLong("select pg_backend_pid()")
                 + "]"
             : "its database session";
     Predicate<String> namesLock =
@@ -150,7 +150,7 @@ final class LockedLaneIT {
         new Transactions(pool)
             .run(
                 "A test",
-                t -> t.number("select count(*) from bowline_outbox where lane = " + LANE));
+                t -> t.queryLong("select count(*) from bowline_outbox where lane = " + LANE));
     assertTrue(ofLane > 0);
 
     Patience.until(

@@ -65,7 +65,7 @@ final class LostConnectionsIT {
           if (calls.incrementAndGet() == 1) {
             end(sql -> transaction.prepare(sql).execute());
           }
-          return transaction.now();
+          return transaction.queryNowMillis();
         });
     assertEquals(2, calls.get());
   }
@@ -116,7 +116,7 @@ final class LostConnectionsIT {
           new Transaction(connection, Dialects.of(connection.getMetaData()), 1);
       try {
         proxied.proxy().freeze();
-        assertFails(transaction::now);
+        assertFails(transaction::queryNowMillis);
       } finally {
         proxied.proxy().thaw();
       }
@@ -132,7 +132,7 @@ final class LostConnectionsIT {
       try {
         proxied.proxy().freeze();
         TimeLimits limits = new TimeLimits(1, Duration.ofMillis(200), Patience.limit(), false);
-        assertFails(() -> transactions.lend(connection, limits));
+        assertFails(() -> transactions.beginOn(connection, limits));
       } finally {
         proxied.proxy().thaw();
       }

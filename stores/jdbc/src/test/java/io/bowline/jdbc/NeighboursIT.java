@@ -55,7 +55,7 @@ final class NeighboursIT {
   private List<String> topicsIn(String rows) {
     return transactions.run(
         "A test",
-        t -> t.list("select topic from " + rows + " order by topic", r -> r.getString(1)));
+        t -> t.queryList("select topic from " + rows + " order by topic", r -> r.getString(1)));
   }
 
   private JdbcDedupeStore processed(DedupeKey message, Duration remembers) {
@@ -102,7 +102,7 @@ final class NeighboursIT {
     JdbcDedupeStore stats = JdbcDedupeStore.in(database).remembers(SHORT);
     DedupeKey recent = new DedupeKey(CLICK.topic(), CLICK.group(), "m2");
     Answer.Mine mine = assertInstanceOf(Answer.Mine.class, stats.claim(recent));
-    for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
+    for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
       assertTrue(stats.done(mine.claim()));
     }
     String old = "bowline_dedupe where message_id = 'm1'";
@@ -134,12 +134,12 @@ final class NeighboursIT {
 
   @Test
   void aDedupeRecordHasTheTimeOfItsProcessing() {
-    long before = transactions.run("A test", t -> t.now());
+    long before = transactions.run("A test", t -> t.queryNowMillis());
     processed(PAYOUT, LONG);
-    long after = transactions.run("A test", t -> t.now());
+    long after = transactions.run("A test", t -> t.queryNowMillis());
     long at =
         transactions
-            .run("A test", t -> new DedupeRows(t).doneAt(PAYOUT))
+            .run("A test", t -> new DedupeRows(t).findProcessedAt(PAYOUT))
             .orElseThrow()
             .toEpochMilli();
     assertTrue(before <= at && at <= after, () -> List.of(before, at, after).toString());
@@ -204,7 +204,7 @@ final class NeighboursIT {
         "update bowline_version set waits_since = waits_since + ? where waits_since < 0",
         AGE.toMillis());
     Handler hasty = guard(SHORT);
-    for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
+    for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
       hasty.handle(message("clicks", 2));
     }
     Patience.until(

@@ -31,7 +31,7 @@ final class OptionalIndexIT {
         transactions.run(
             "Suggesting",
             transaction -> {
-              index.suggest(transaction);
+              index.warnOnceIfMissing(transaction);
               return true;
             });
       }

@@ -29,7 +29,7 @@ final class OutboxCostIT {
   private static final int MANY = 6_000;
 
   /** The shared query looks into 32 lanes, and returns 2 rows of each. */
-  private static final int MOST_ROWS_READ = 1_000;
+  private static final int MAX_ROWS_READ = 1_000;
 
   private final CountingSession session;
   private final String dialect;
@@ -76,8 +76,8 @@ final class OutboxCostIT {
         Map.of("unpark", () -> assertTrue(numbered.unpark(keys.next().token())));
     assertEquals(Map.of(), session.readingMoreThan(MANY / 3, unpark));
     for (String sql :
-        JdbcSchema.statements(
-            JdbcSchema.text("bowline/index-outbox-parked-rows-" + dialect + ".sql"))) {
+        JdbcSchema.splitStatements(
+            JdbcSchema.readResource("bowline/index-outbox-parked-rows-" + dialect + ".sql"))) {
       session.run(sql);
     }
     session.analyze();
@@ -98,9 +98,9 @@ final class OutboxCostIT {
   }
 
   private void assertNoCallReadsMuch() throws Exception {
-    Map<String, Long> outdated = session.readingMoreThan(MOST_ROWS_READ, calls());
+    Map<String, Long> outdated = session.readingMoreThan(MAX_ROWS_READ, calls());
     session.analyze();
-    Map<String, Long> analyzed = session.readingMoreThan(MOST_ROWS_READ, calls());
+    Map<String, Long> analyzed = session.readingMoreThan(MAX_ROWS_READ, calls());
     assertEquals(List.of(Map.of(), Map.of()), List.of(outdated, analyzed));
   }
 

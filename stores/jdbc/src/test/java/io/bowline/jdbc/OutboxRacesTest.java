@@ -162,6 +162,6 @@ final class OutboxRacesTest {
   /** The other process runs on the same thread, so it must not wait for a lock. */
   private boolean isFree(String row, Object... values) {
     String query = "select 1 from " + row + " for update skip locked";
-    return new Transactions(database).run("A test", t -> t.number(query, values)) == 1;
+    return new Transactions(database).run("A test", t -> t.queryLong(query, values)) == 1;
   }
 }

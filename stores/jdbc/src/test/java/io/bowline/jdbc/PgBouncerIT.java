@@ -47,7 +47,7 @@ final class PgBouncerIT {
             }
             return result;
           };
-      new AllStores(between.around(DataSource.class, KitDatabases.checked(pool))).useAll();
+      new AllStores(between.wrap(DataSource.class, KitDatabases.checked(pool))).useAll();
     }
     assertEquals(Set.of("serializable"), seen);
   }

@@ -137,7 +137,7 @@ final class PromotionIT {
           "it is replicated",
           TestDatabases.holds(
               () ->
-                  Dialects.POSTGRESQL.ask(
+                  Dialects.POSTGRESQL.queryBoolean(
                       watch, "select count(*) > 0 from pg_class where relname = 'effects'")));
     }
   }
@@ -198,7 +198,8 @@ final class PromotionIT {
     Transactions database = new Transactions(pool);
     Supplier<List<String>> effects =
         () ->
-            database.run("A test", t -> t.list("select id from effects", row -> row.getString(1)));
+            database.run(
+                "A test", t -> t.queryList("select id from effects", row -> row.getString(1)));
     Patience.until(
         "all are handled and acknowledged",
         () ->

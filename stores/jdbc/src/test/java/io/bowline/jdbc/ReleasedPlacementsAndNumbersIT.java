@@ -53,7 +53,7 @@ final class ReleasedPlacementsAndNumbersIT {
   @Test
   void placementsAreReadAndAMoveIsFinished() {
     PlacementStore store = ReleasedTablesWriter.placements(database);
-    assertEquals(Set.copyOf(PLACEMENTS), Set.copyOf(store.all()));
+    assertEquals(Set.copyOf(PLACEMENTS), Set.copyOf(store.readAll()));
     assertEquals(
         Set.copyOf(PLACEMENTS.subList(1, 3)),
         Set.copyOf(store.read(Placement.Owner.outbox("placed"))));

@@ -117,7 +117,8 @@ final class ReleasedTablesIT {
 
   /** As if its relay had renewed its leases a moment ago: the sample has them end in 2126. */
   private void renewLeases() throws SQLException {
-    long end = new Transactions(database).run("A test", Transaction::now) + MINUTE.toMillis();
+    long end =
+        new Transactions(database).run("A test", Transaction::queryNowMillis) + MINUTE.toMillis();
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
       String leased = " = " + end + " where outbox = 'leased'";

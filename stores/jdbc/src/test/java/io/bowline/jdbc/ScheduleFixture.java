@@ -73,7 +73,7 @@ final class ScheduleFixture {
             .run(
                 "A test",
                 t ->
-                    t.list(
+                    t.queryList(
                         query,
                         row -> new Row(row.getString(1), row.getString(2), row.getLong(3)),
                         name));

@@ -76,11 +76,11 @@ final class ScheduledSendsIT {
   @Test
   void aMessageIsNotReleasedBeforeItsTimeByTheClockOfTheDatabase() throws Exception {
     Transactions transactions = new Transactions(database);
-    long due = transactions.run("A test", Transaction::now) + 500;
+    long due = transactions.run("A test", Transaction::queryNowMillis) + 500;
     fixture.schedule(Instant.ofEpochMilli(due), List.of("k-1"));
     Patience.until("it is released", () -> outbox.releaseDue() == 1);
     String query = "select appended_at from bowline_outbox where outbox = ?";
-    assertTrue(transactions.run("A test", t -> t.number(query, outbox.name())) > due);
+    assertTrue(transactions.run("A test", t -> t.queryLong(query, outbox.name())) > due);
   }
 
   @Test
@@ -175,7 +175,7 @@ final class ScheduledSendsIT {
 
   @Test
   void theLargestMessagesAreReleasedOneByOne() throws Exception {
-    Message large = Message.to("beans").body(new byte[ScheduledSends.MOST_BYTES]);
+    Message large = Message.to("beans").body(new byte[ScheduledSends.MAX_BYTES]);
     for (int i = 0; i < 2; i++) {
       outbox.inTransaction(connection -> outbox.schedule(connection, large, PAST));
     }
@@ -203,7 +203,7 @@ final class ScheduledSendsIT {
   @Test
   void badInputIsRefusedAndTheTransactionContinues() throws Exception {
     Class<IllegalArgumentException> bad = IllegalArgumentException.class;
-    Message large = message("k-2").body(new byte[ScheduledSends.MOST_BYTES]).header("a", "");
+    Message large = message("k-2").body(new byte[ScheduledSends.MAX_BYTES]).header("a", "");
     try (Connection c = fixture.begin()) {
       outbox.schedule(c, message("k-1"), Instant.MIN);
       assertRefused(bad, "Message k-1", () -> outbox.schedule(c, message("k-1"), FUTURE));
@@ -277,7 +277,7 @@ final class ScheduledSendsIT {
         IllegalStateException.class, script, () -> upgraded.schedule(PAST, List.of("k-1")));
     assertRefused(IllegalStateException.class, script, relayed::releaseDue);
 
-    for (String sql : JdbcSchema.statements(JdbcSchema.text(script))) {
+    for (String sql : JdbcSchema.splitStatements(JdbcSchema.readResource(script))) {
       new Transactions(old).run("A test", t -> t.update(sql));
     }
     upgraded.schedule(PAST, List.of("k-1"));

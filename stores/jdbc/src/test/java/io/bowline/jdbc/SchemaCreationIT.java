@@ -55,7 +55,7 @@ final class SchemaCreationIT {
       try (Connection connection = database.getConnection()) {
         together.await();
         JdbcSchema.of(database).create();
-        LAST.check(connection, Dialects.of(connection.getMetaData()));
+        LAST.requireReadable(connection, Dialects.of(connection.getMetaData()));
       }
       return null;
     };
@@ -73,7 +73,7 @@ final class SchemaCreationIT {
       Dialect dialect = Dialects.of(open.getMetaData());
       writeToEachTable(database, open, dialect);
       statement.setQueryTimeout((int) Patience.limit().toSeconds());
-      for (String sql : JdbcSchema.statements(JdbcSchema.ddl(dialect))) {
+      for (String sql : JdbcSchema.splitStatements(JdbcSchema.ddl(dialect))) {
         statement.execute(sql);
       }
       JdbcSchema.of(database).create();
@@ -106,12 +106,14 @@ final class SchemaCreationIT {
       String waits =
           "select count(*) > 0 from pg_locks where not granted"
               + " and relation = to_regclass('bowline_outbox')";
-      Patience.until("it waits", TestDatabases.holds(() -> Dialects.POSTGRESQL.ask(watch, waits)));
+      Patience.until(
+          "it waits", TestDatabases.holds(() -> Dialects.POSTGRESQL.queryBoolean(watch, waits)));
       outbox.inTransaction(other -> outbox.append(other, Message.to("orders").key("user-7")));
       open.commit();
       schema.get(Patience.limit().toSeconds(), TimeUnit.SECONDS);
       assertTrue(
-          Dialects.POSTGRESQL.ask(watch, "select to_regclass('bowline_outbox_next') is not null"));
+          Dialects.POSTGRESQL.queryBoolean(
+              watch, "select to_regclass('bowline_outbox_next') is not null"));
     }
   }
 

@@ -28,8 +28,10 @@ final class SchemaTest {
   @MethodSource("io.bowline.jdbc.engine.sql.Dialects#all")
   void theStatementsAreThoseThatUsersRan(Dialect dialect) {
     for (Script script : Script.values()) {
-      String file = script.file(dialect);
-      assertEquals(JdbcSchema.text(file.replace("bowline/", "golden-")), JdbcSchema.text(file));
+      String file = script.resourceName(dialect);
+      assertEquals(
+          JdbcSchema.readResource(file.replace("bowline/", "golden-")),
+          JdbcSchema.readResource(file));
     }
   }
 
@@ -51,7 +53,7 @@ final class SchemaTest {
     schema.create();
     assertEquals(JdbcSchema.ddl(Dialects.H2), schema.ddl());
     try (Connection connection = database.getConnection()) {
-      TestDatabases.LANES.check(connection, Dialects.H2);
+      TestDatabases.LANES.requireReadable(connection, Dialects.H2);
     }
   }
 
@@ -71,10 +73,10 @@ final class SchemaTest {
   void aPlaceHasNoSecrets() {
     assertEquals(
         "jdbc:postgresql://host:5432/db",
-        RedactedAddress.bare("jdbc:postgresql://host:5432/db?user=me&password=secret"));
+        RedactedAddress.redactUrl("jdbc:postgresql://host:5432/db?user=me&password=secret"));
     assertEquals(
-        "jdbc:mariadb://host/db", RedactedAddress.bare("jdbc:mariadb://me:secret@host/db"));
-    assertEquals("jdbc:h2:mem:x", RedactedAddress.bare("jdbc:h2:mem:x;PASSWORD=secret"));
+        "jdbc:mariadb://host/db", RedactedAddress.redactUrl("jdbc:mariadb://me:secret@host/db"));
+    assertEquals("jdbc:h2:mem:x", RedactedAddress.redactUrl("jdbc:h2:mem:x;PASSWORD=secret"));
   }
 
   @Test
@@ -88,8 +90,8 @@ final class SchemaTest {
 
   private static List<String> statementsOf(List<String> scripts, String dialect) {
     return scripts.stream()
-        .map(name -> JdbcSchema.text("bowline/" + name + "-" + dialect + ".sql"))
-        .flatMap(text -> JdbcSchema.statements(text).stream())
+        .map(name -> JdbcSchema.readResource("bowline/" + name + "-" + dialect + ".sql"))
+        .flatMap(text -> JdbcSchema.splitStatements(text).stream())
         .map(sql -> sql.replaceAll("\\s+", " "))
         .distinct()
         .sorted()

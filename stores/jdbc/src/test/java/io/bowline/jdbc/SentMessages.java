@@ -218,7 +218,7 @@ abstract class SentMessages {
       assertTrue(other.finish(lease, ids));
     }
     List<Message> many = new ArrayList<>();
-    for (int i = 0; i < Sweep.ROWS_AT_ONCE + 5; i++) {
+    for (int i = 0; i < Sweep.DEFAULT_PAGE_SIZE + 5; i++) {
       many.add(message("k", "m" + i));
     }
     outbox.inTransaction(c -> outbox.append(c, many));

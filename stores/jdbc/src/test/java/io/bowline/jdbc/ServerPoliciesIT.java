@@ -281,7 +281,7 @@ final class ServerPoliciesIT {
   void tablesWithoutTransactionsAreRefusedUntilTheyAreConverted() throws Exception {
     DataSource database = with(MARIADB.empty(), "set default_storage_engine = MyISAM");
     JdbcTemplate jdbc = new JdbcTemplate(database);
-    for (String sql : JdbcSchema.statements(JdbcSchema.ddl(Dialects.MYSQL))) {
+    for (String sql : JdbcSchema.splitStatements(JdbcSchema.ddl(Dialects.MYSQL))) {
       // One index of this table is too long for MyISAM.
       jdbc.execute(sql.contains("bowline_outbox_sent") ? sql + " engine=InnoDB" : sql);
     }

@@ -76,7 +76,8 @@ final class SessionSettingsIT {
           JdbcInbox inbox = JdbcInbox.in(pool, name + level).purgeByHand().open()) {
         var handler =
             inbox.handler(
-                (message, connection) -> seen.add(Dialects.POSTGRESQL.ask(connection, question)));
+                (message, connection) ->
+                    seen.add(Dialects.POSTGRESQL.queryBoolean(connection, question)));
         for (int copy = 0; copy < 8; copy++) { // the driver prepares a statement at its fifth use
           handler.handle(fixture.message("m1"));
         }
@@ -129,11 +130,11 @@ final class SessionSettingsIT {
           .run(
               "A test",
               t -> {
-                t.useIndexes();
-                t.poll(settings, note);
-                t.forEach(settings, note);
-                t.poll(settings, note); // it must not commit what came before
-                t.forEach(settings, note);
+                t.forceIndexes();
+                t.pollRows(settings, note);
+                t.forEachRow(settings, note);
+                t.pollRows(settings, note); // it must not commit what came before
+                t.forEachRow(settings, note);
                 return true;
               });
     }
@@ -151,9 +152,9 @@ final class SessionSettingsIT {
       try (Connection connection = pool.getConnection()) {
         connection.setAutoCommit(false);
         Transaction application = new Transaction(connection, Dialects.MYSQL);
-        assertEquals(0, application.number(count, name));
+        assertEquals(0, application.queryLong(count, name));
         JdbcAttemptStore.in(other.database).begin(List.of(new AttemptKey("orders", name, "m1")));
-        assertEquals(0, application.number(count, name), "its reads are repeatable");
+        assertEquals(0, application.queryLong(count, name), "its reads are repeatable");
       }
     }
   }
@@ -194,9 +195,10 @@ final class SessionSettingsIT {
         .run(
             "A test",
             t ->
-                t.number(
+                t.queryLong(
                     "select max(abs(%s - %s)) from %s"
-                        .formatted(t.dialect().millis(), t.dialect().toMillis(column), table)));
+                        .formatted(
+                            t.dialect().nowMillisSql(), t.dialect().toMillisSql(column), table)));
   }
 
   private static HikariDataSource inZone(TestDatabases kind, DataSource database, String offset) {

@@ -48,7 +48,7 @@ final class SqlScript {
 
   /** The statements of a schema, without the blocks that look an index up first. */
   static List<String> definitions(Dialect dialect) {
-    return JdbcSchema.statements(JdbcSchema.ddl(dialect)).stream()
+    return JdbcSchema.splitStatements(JdbcSchema.ddl(dialect)).stream()
         .map(sql -> sql.replaceAll("(?s)^do '.*; (create index [^;]*); end if; end'$", "$1"))
         .toList();
   }

@@ -35,16 +35,16 @@ final class StoreTablesIT {
   }
 
   private List<Rows> all() {
-    return tables.sizes().stream().flatMap(size -> size.rows().stream()).toList();
+    return tables.measureSizes().stream().flatMap(size -> size.rows().stream()).toList();
   }
 
   @Test
   void theRowsOfEachStoreOfAGroupAreListedWithTheirTimeAndRemoved() throws Exception {
     JdbcSchema.of(database).create();
-    Instant begun = tables.now().minusSeconds(1);
+    Instant begun = tables.readDatabaseTime().minusSeconds(1);
     new AllStores(database).useAll();
-    Instant ended = tables.now().plusSeconds(1);
-    for (String table : StoreTables.ofGroups()) {
+    Instant ended = tables.readDatabaseTime().plusSeconds(1);
+    for (String table : StoreTables.groupTableNames()) {
       Rows listed =
           all().stream()
               .filter(rows -> rows.table().equals(table) && !rows.topic().isEmpty())
@@ -52,9 +52,10 @@ final class StoreTablesIT {
               .orElseThrow();
       assertTrue(
           listed.oldest().isAfter(begun) && listed.newest().isBefore(ended), listed::toString);
-      tables.remove(listed, begun);
-      assertEquals(Optional.of(listed), tables.ofGroup(table, listed.topic(), listed.owner()));
-      tables.remove(listed, ended);
+      tables.deleteUpTo(listed, begun);
+      assertEquals(
+          Optional.of(listed), tables.summarizeGroup(table, listed.topic(), listed.owner()));
+      tables.deleteUpTo(listed, ended);
       assertEquals(List.of(), all().stream().filter(rows -> rows.table().equals(table)).toList());
     }
   }
@@ -66,20 +67,20 @@ final class StoreTablesIT {
     insert("beans", "old", 10_005);
     insert("beans", "Old", 2);
     insert("Beans", "old", 3);
-    Rows counted = tables.ofGroup("bowline_inbox", "beans", "old").orElseThrow();
+    Rows counted = tables.summarizeGroup("bowline_inbox", "beans", "old").orElseThrow();
     assertEquals(10_005, counted.count());
-    tables.remove(counted, Instant.EPOCH.plus(Duration.ofDays(1)));
+    tables.deleteUpTo(counted, Instant.EPOCH.plus(Duration.ofDays(1)));
     assertEquals(List.of(2L, 3L), all().stream().map(Rows::count).sorted().toList());
-    assertEquals(Optional.empty(), tables.ofGroup("bowline_dedupe", "beans", "old"));
+    assertEquals(Optional.empty(), tables.summarizeGroup("bowline_dedupe", "beans", "old"));
   }
 
   private void insert(String topic, String group, int rows) {
-    for (List<Integer> part : IdList.parts(IntStream.range(0, rows).boxed().toList(), 1_000)) {
+    for (List<Integer> part : IdList.partition(IntStream.range(0, rows).boxed().toList(), 1_000)) {
       new Transactions(database)
           .run(
               "A test",
               t -> {
-                t.batch(
+                t.executeBatch(
                     "insert into bowline_inbox values (?, ?, ?, ?, 'm', 1)",
                     part,
                     row ->

@@ -31,7 +31,7 @@ final class SweepIT {
   private static final int PAGE = 10;
   private static final Duration DAY = Duration.ofDays(1);
   private static final AgedRows LOCKS =
-      AgedRows.of("bowline_lock", AgedRows.Time.millis("free_at"), "lock_key");
+      AgedRows.of("bowline_lock", AgedRows.Time.millisColumn("free_at"), "lock_key");
 
   @AutoClose private final HikariDataSource database = new HikariDataSource();
   private final Transactions transactions = new Transactions(database);
@@ -48,7 +48,7 @@ final class SweepIT {
     transactions.run(
         "A test",
         t -> {
-          t.batch(
+          t.executeBatch(
               "insert into bowline_lock values (?, 'a lock', '', ?, ?)",
               LongStream.rangeClosed(1, rows).boxed().toList(),
               row -> List.of(RowKey.of(row), row, time.applyAsLong(row)));
@@ -58,7 +58,8 @@ final class SweepIT {
 
   private List<Long> left() {
     return transactions.run(
-        "A test", t -> t.list("select token from bowline_lock order by token", r -> r.getLong(1)));
+        "A test",
+        t -> t.queryList("select token from bowline_lock order by token", r -> r.getLong(1)));
   }
 
   private Sweep sweep(AgedRows rows) {
@@ -66,7 +67,7 @@ final class SweepIT {
   }
 
   private static void pass(Sweep sweep) {
-    while (sweep.next().more()) {}
+    while (sweep.runStep().hasMore()) {}
   }
 
   @Test
@@ -78,11 +79,11 @@ final class SweepIT {
 
   @Test
   void theLagIsHowLongAgoTheRemainingRowsExpired() {
-    long now = transactions.run("A test", t -> t.now());
+    long now = transactions.run("A test", t -> t.queryNowMillis());
     insert(PAGE + 2, row -> now - 3 * DAY.toMillis() - row);
     Sweep sweep = sweep(LOCKS);
-    assertEquals(2, sweep.next().lag().toDays());
-    assertEquals(Duration.ZERO, sweep.next().lag());
+    assertEquals(2, sweep.runStep().lag().toDays());
+    assertEquals(Duration.ZERO, sweep.runStep().lag());
   }
 
   @Test
@@ -90,10 +91,10 @@ final class SweepIT {
     insert(3 * PAGE, row -> row);
     transactions.run(
         "A test", t -> t.update("update bowline_lock set name = 'own' where token = 1"));
-    Sweep sweep = sweep(LOCKS.ownedBy("name"));
-    sweep.own("own");
-    Purge.Step step = sweep.next();
-    assertEquals(List.of(1, PAGE - 2), List.of(step.deleted(), step.foreign()));
+    Sweep sweep = sweep(LOCKS.withOwnerColumns("name"));
+    sweep.addOwner("own");
+    Purge.Step step = sweep.runStep();
+    assertEquals(List.of(1, PAGE - 2), List.of(step.deletedRows(), step.foreignRows()));
   }
 
   @Test
@@ -103,13 +104,13 @@ final class SweepIT {
     List<Long> claimed = new ArrayList<>();
     Sweep first =
         sweep(
-            LOCKS.deletedBy(
+            LOCKS.withDeletion(
                 (transaction, page, expiry) -> {
-                  page.forEach(row -> claimed.add(row.time()));
+                  page.forEach(row -> claimed.add(row.timeMillis()));
                   CompletableFuture.runAsync(() -> pass(second)).join();
                   return 0;
                 }));
-    first.next();
+    first.runStep();
     assertFalse(claimed.isEmpty());
     assertEquals(claimed, left());
     pass(second);
@@ -121,11 +122,11 @@ final class SweepIT {
     insert(3, row -> row);
     Sweep sweep =
         sweep(
-            LOCKS.deletedBy(
+            LOCKS.withDeletion(
                 (transaction, page, expiry) -> {
                   transaction.update(
                       "update bowline_lock set free_at = ? where token = 2", expiry + 1);
-                  return LOCKS.delete(transaction, page, expiry);
+                  return LOCKS.deleteIfExpired(transaction, page, expiry);
                 }));
     pass(sweep);
     assertEquals(List.of(2L), left());

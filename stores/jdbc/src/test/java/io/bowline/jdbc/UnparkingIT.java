@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ParameterizedClass(name = "{0}")
 @EnumSource
 final class UnparkingIT {
-  private static final int PART = OutboxParking.AT_ONCE;
+  private static final int PART = OutboxParking.UNPARK_BATCH_ROWS;
   private static final int ROWS = 2 * PART + 10;
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -81,7 +81,7 @@ final class UnparkingIT {
 
   private Part unparkSome(@Nullable Part before) {
     return new Transactions(database)
-        .run("A test", t -> new OutboxParking(t, name).unpark(line, name, before));
+        .run("A test", t -> new OutboxParking(t, name).unparkNextPart(line, name, before));
   }
 
   private void assertNext(List<OutboxRow> rows, int from, int to) {
@@ -153,7 +153,9 @@ final class UnparkingIT {
   void messagesAreNumberedInPartsAlsoAfterAnInterruption() throws Exception {
     sql("update bowline_outbox set key_number = key_number - 1");
     new Transactions(database)
-        .run("A test", t -> KeySequenceRows.takeBack(t, name, new SequenceKey("beans", "k")));
+        .run(
+            "A test",
+            t -> KeySequenceRows.decrementCounter(t, name, new SequenceKey("beans", "k")));
     assertTrue(unparkSome(null).hasMore());
     List<OutboxRow> rows = outbox.parkedRows(HexFormat.of().formatHex(line), ROWS, Long.MAX_VALUE);
     assertEquals(ROWS - 1, rows.get(ROWS - 1).number(), "the last row is not rewritten yet");
@@ -223,7 +225,7 @@ final class UnparkingIT {
   void aRefusalEndsTheUnparkingAndParksTheWholeKeyAgain() {
     Part part = unparkSome(null);
     assertTrue(outbox.park(lane, read(lane).get(0), "still too large"));
-    assertFalse(unparkSome(part).found());
+    assertFalse(unparkSome(part).keyFound());
     assertEquals(List.of(), read(lane));
     assertEquals("still too large", outbox.parked(9).get(0).reason());
     assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
@@ -236,7 +238,7 @@ final class UnparkingIT {
     Part part = unparkSome(null);
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
-      int aside = OutboxTables.aside(lane.lane());
+      int aside = OutboxTables.parkingLaneOf(lane.lane());
       int moved =
           statement.executeUpdate(
               "update bowline_outbox set lane = " + aside + " where outbox = '" + name + "'");

@@ -97,7 +97,7 @@ final class VanishedNodeIT {
     }
     int planned = cuts.size();
     AtomicInteger ended = new AtomicInteger();
-    Concurrently.results(
+    Concurrently.callAll(
         NODES_AT_ONCE,
         Patience.limit().multipliedBy(10),
         node -> {
@@ -160,7 +160,7 @@ final class VanishedNodeIT {
   }
 
   private static long number(Connection connection, String query) throws SQLException {
-    return new Transaction(connection, Dialects.of(connection.getMetaData())).number(query);
+    return new Transaction(connection, Dialects.of(connection.getMetaData())).queryLong(query);
   }
 
   private Set<String> stores() {

@@ -166,7 +166,7 @@ final class VersionReuseIT {
     first.handle(message("a", "m2", 2));
     age(Duration.ofDays(14));
     Handler later = guard().open().handler(fixture::apply);
-    for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
+    for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
       later.handle(message("a", "m3", 3));
     }
     Patience.until("the old proofs are purged", () -> proofs() == 2);
@@ -199,17 +199,17 @@ final class VersionReuseIT {
   private void appliedByRelease(JdbcVersionGuardBuilder mode, String key, long number)
       throws SQLException {
     KeyOfSource of = new KeyOfSource(fixture.topic, "trade", EPOCH, key);
-    byte[] row = mode.rule().row(of, group);
+    byte[] row = mode.buildRule().rowKey(of, group);
     new Transactions(fixture.database)
         .run(
             "a test",
             transaction -> {
-              new VersionRows(group).begin(transaction, row, of);
+              new VersionRows(group).insertNewKey(transaction, row, of);
               return transaction.update(
                   "update bowline_version set last_number = ?, touched_at = ? where version_key ="
                       + " ?",
                   number,
-                  transaction.now() - Duration.ofHours(1).toMillis(),
+                  transaction.queryNowMillis() - Duration.ofHours(1).toMillis(),
                   row);
             });
   }
@@ -266,7 +266,8 @@ final class VersionReuseIT {
     Handler handler = mode.open().handler(fixture::apply);
     appliedByRelease(mode, "a", 1);
     handler.handle(message("a", "m2", 2));
-    byte[] row = mode.rule().row(new KeyOfSource(fixture.topic, "trade", EPOCH, "a"), group);
+    byte[] row =
+        mode.buildRule().rowKey(new KeyOfSource(fixture.topic, "trade", EPOCH, "a"), group);
     new Transactions(fixture.database)
         .run("a test", t -> t.update("delete from bowline_version where version_key = ?", row));
     handler.handle(message("a", "again1", 1));

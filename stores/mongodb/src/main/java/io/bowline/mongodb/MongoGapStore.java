@@ -55,8 +55,8 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
 
   private MongoGapStore(Mongo mongo) {
     this.mongo = mongo;
-    this.lanes = mongo.inTransaction(Schema.GAP_LANES);
-    this.chains = mongo.inTransaction(Schema.GAP_CHAINS);
+    this.lanes = mongo.collectionForTransaction(Schema.GAP_LANES);
+    this.chains = mongo.collectionForTransaction(Schema.GAP_CHAINS);
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -64,43 +64,43 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     return new MongoGapStore(new Mongo(client, database, Schema.GAP_LANES, Schema.GAP_CHAINS));
   }
 
-  private static Binary key(GroupLane lane) {
+  private static Binary laneId(GroupLane lane) {
     return new Binary(NameDigest.of(lane.topic(), lane.group(), lane.lane()));
   }
 
-  private static Binary key(GroupLane lane, String source, long epoch) {
+  private static Binary chainId(GroupLane lane, String source, long epoch) {
     return new Binary(NameDigest.of(lane.topic(), lane.group(), lane.lane(), source, epoch));
   }
 
   private static ChainState decodeState(Document chain) {
-    return ChainStateCodec.read(Mongo.bytes(chain, "state"));
+    return ChainStateCodec.read(Mongo.readBytes(chain, "state"));
   }
 
   @Override
   public Claim claim(GroupLane lane) {
-    return mongo.transaction(
+    return mongo.runTransaction(
         "Claiming " + lane,
-        session -> new Claim(lane, nextClaim(session, lane), deleteOldChains(session, lane)));
+        session -> new Claim(lane, incrementClaim(session, lane), deleteOldChains(session, lane)));
   }
 
   @Override
   public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
     List<Binary> ids =
-        wanted.stream().map(chain -> key(lane, chain.source(), chain.epoch())).toList();
-    Bson some = or(Filters.in("_id", ids), and(eq("lane", key(lane)), eq("open", true)));
-    return mongo.transaction(
+        wanted.stream().map(chain -> chainId(lane, chain.source(), chain.epoch())).toList();
+    Bson some = or(Filters.in("_id", ids), and(eq("lane", laneId(lane)), eq("open", true)));
+    return mongo.runTransaction(
         "Claiming " + lane,
         session ->
             new Claim(
                 lane,
-                nextClaim(session, lane),
+                incrementClaim(session, lane),
                 chains
                     .find(session, some)
                     .map(MongoGapStore::decodeState)
                     .into(new ArrayList<>())));
   }
 
-  private long nextClaim(ClientSession session, GroupLane lane) {
+  private long incrementClaim(ClientSession session, GroupLane lane) {
     Document names =
         new Document("group", NameDigest.of(lane.topic(), lane.group()))
             .append("topicName", lane.topic())
@@ -109,7 +109,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     Document claimed =
         lanes.findOneAndUpdate(
             session,
-            eq(key(lane)),
+            eq(laneId(lane)),
             Updates.combine(Updates.inc("claim", 1L), Updates.setOnInsert(names)),
             new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER));
     return Objects.requireNonNull(claimed).getLong("claim");
@@ -119,18 +119,20 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   private List<ChainState> deleteOldChains(ClientSession session, GroupLane lane) {
     List<ChainState> all =
         chains
-            .find(session, eq("lane", key(lane)))
+            .find(session, eq("lane", laneId(lane)))
             .sort(Sorts.descending("saved"))
             .batchSize(Integer.MAX_VALUE)
             .map(MongoGapStore::decodeState)
             .into(new ArrayList<>());
-    Set<ChainState> surplus = ChainRetention.surplus(all);
+    Set<ChainState> surplus = ChainRetention.chainsToRemove(all);
     if (!surplus.isEmpty()) {
       chains.deleteMany(
           session,
           Filters.in(
               "_id",
-              surplus.stream().map(chain -> key(lane, chain.source(), chain.epoch())).toList()));
+              surplus.stream()
+                  .map(chain -> chainId(lane, chain.source(), chain.epoch()))
+                  .toList()));
       all.removeIf(surplus::contains);
     }
     return all;
@@ -139,11 +141,11 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   @Override
   public Optional<ChainState> find(Gap.Chain chain) {
     Binary id =
-        key(
+        chainId(
             new GroupLane(chain.topic(), chain.group(), chain.lane()),
             chain.source(),
             chain.epoch());
-    return mongo.call(
+    return mongo.runOperation(
         "Reading " + chain,
         () ->
             Optional.ofNullable(mongo.collection(Schema.GAP_CHAINS).find(eq(id)).first())
@@ -152,7 +154,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
 
   @Override
   public void trim(Claim claim) {
-    mongo.transaction(
+    mongo.runTransaction(
         "Removing old chains of " + claim.lane(),
         session ->
             lockLanesOfValidClaims(session, List.of(claim)).isEmpty()
@@ -165,7 +167,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     Bson valid =
         or(
             claims.stream()
-                .map(claim -> and(eq(key(claim.lane())), eq("claim", claim.number())))
+                .map(claim -> and(eq(laneId(claim.lane())), eq("claim", claim.number())))
                 .toList());
     if (lanes.updateMany(session, valid, Updates.inc("saves", 1L)).getMatchedCount()
         == claims.size()) {
@@ -175,7 +177,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
         lanes.find(session, valid).map(lane -> lane.get("_id", Binary.class)).into(new HashSet<>());
     return claims.stream()
         .map(Claim::lane)
-        .filter(lane -> !held.contains(key(lane)))
+        .filter(lane -> !held.contains(laneId(lane)))
         .collect(Collectors.toSet());
   }
 
@@ -188,7 +190,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   public Set<GroupLane> saveAll(List<Change> changes) {
     return changes.isEmpty()
         ? Set.of()
-        : mongo.transaction(
+        : mongo.runTransaction(
             "Saving " + changes.get(0).claim().lane(), session -> saveChanges(session, changes));
   }
 
@@ -210,10 +212,10 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
 
   private static UpdateOneModel<Document> toUpsert(GroupLane lane, ChainState chain) {
     return new UpdateOneModel<>(
-        eq(key(lane, chain.source(), chain.epoch())),
+        eq(chainId(lane, chain.source(), chain.epoch())),
         Updates.combine(
-            Updates.set("lane", key(lane)),
-            Updates.set("open", ChainRetention.isOpen(chain)),
+            Updates.set("lane", laneId(lane)),
+            Updates.set("open", ChainRetention.hasMissingNumbers(chain)),
             Updates.set("state", ChainStateCodec.write(chain)),
             Updates.currentTimestamp("saved")),
         new UpdateOptions().upsert(true));
@@ -221,7 +223,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
 
   @Override
   public Map<Integer, List<ChainState>> read(String topic, String group) {
-    return mongo.snapshot(
+    return mongo.readSnapshot(
         "Reading what group " + group + " has completed of " + topic,
         session -> {
           Map<Binary, Integer> numbers = new HashMap<>();

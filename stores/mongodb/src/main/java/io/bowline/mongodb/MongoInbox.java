@@ -45,27 +45,27 @@ import org.jspecify.annotations.Nullable;
  * that change a setting return a new object for the same records.
  */
 public final class MongoInbox {
-  /** The default {@link #remembers}: 15 days, which covers a week at the broker and a replay. */
+  /** The default {@link #retention}: 15 days, which covers a week at the broker and a replay. */
   public static final Duration DEFAULT_REMEMBERS = Duration.ofDays(15);
 
   /** The default {@link #timeout}: 30 s. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final String MEMORY = "The inbox in collection bowline_inbox";
+  private static final String DESCRIPTION = "The inbox in collection bowline_inbox";
 
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
-  private static final Duration LONGEST = Duration.ofDays(3_650);
+  private static final Duration MAX_DURATION = Duration.ofDays(3_650);
 
   /** How much later than its record an effect may be committed: 1 hour. */
-  private static final Duration LONGEST_HANDLER = Duration.ofHours(1);
+  private static final Duration MAX_HANDLER_TIME = Duration.ofHours(1);
 
   private final Mongo mongo;
   private final String group;
-  private final Duration remembers;
+  private final Duration retention;
   private final Duration timeout;
   private final @Nullable MongoTransactions manager;
-  private final InboxRun run;
-  private final ServedGroups groups;
+  private final InboxRun runner;
+  private final ServedGroups servedGroups;
 
   /** Processes a message in the transaction of the inbox. */
   @FunctionalInterface
@@ -88,19 +88,19 @@ public final class MongoInbox {
   private MongoInbox(
       Mongo mongo,
       String group,
-      Duration remembers,
+      Duration retention,
       Duration timeout,
       @Nullable MongoTransactions manager) {
     this.mongo = mongo;
     this.group = group;
-    this.remembers = remembers;
+    this.retention = retention;
     this.timeout = timeout;
     this.manager = manager;
-    InboxRecords records = new InboxRecords(mongo, group, remembers.plus(LONGEST_HANDLER));
-    this.run =
+    InboxRecords records = new InboxRecords(mongo, group, retention.plus(MAX_HANDLER_TIME));
+    this.runner =
         new InboxRun(
             mongo, records, manager == null ? InboxRun.ownTransactions(mongo, timeout) : manager);
-    this.groups = new ServedGroups(MEMORY, group);
+    this.servedGroups = new ServedGroups(DESCRIPTION, group);
   }
 
   /**
@@ -114,7 +114,7 @@ public final class MongoInbox {
   public static MongoInbox in(MongoClient client, String database, String group) {
     return new MongoInbox(
         new Mongo(client, database, Schema.INBOX),
-        Names.required("group", group),
+        Names.requireNonBlank("group", group),
         DEFAULT_REMEMBERS,
         DEFAULT_TIMEOUT,
         null);
@@ -132,7 +132,7 @@ public final class MongoInbox {
       throw new IllegalArgumentException("remembers of an inbox is above 0, but it was " + least);
     }
     return new MongoInbox(
-        mongo, group, least.compareTo(LONGEST) < 0 ? least : LONGEST, timeout, manager);
+        mongo, group, least.compareTo(MAX_DURATION) < 0 ? least : MAX_DURATION, timeout, manager);
   }
 
   /**
@@ -142,18 +142,18 @@ public final class MongoInbox {
    * @throws IllegalArgumentException unless it is from 1 ms to an hour
    */
   public MongoInbox timeout(Duration longest) {
-    if (longest.compareTo(Duration.ofMillis(1)) < 0 || longest.compareTo(LONGEST_HANDLER) > 0) {
+    if (longest.compareTo(Duration.ofMillis(1)) < 0 || longest.compareTo(MAX_HANDLER_TIME) > 0) {
       throw new IllegalArgumentException(
           "The timeout of an inbox is from 1 ms to an hour, but it was " + longest);
     }
-    return new MongoInbox(mongo, group, remembers, longest, manager);
+    return new MongoInbox(mongo, group, retention, longest, manager);
   }
 
   /**
    * Uses a manager for the transactions of the handlers. The default is transactions of its own.
    */
   public MongoInbox transactions(MongoTransactions by) {
-    return new MongoInbox(mongo, group, remembers, timeout, Objects.requireNonNull(by));
+    return new MongoInbox(mongo, group, retention, timeout, Objects.requireNonNull(by));
   }
 
   /** A consumer's handler of single messages, for {@code start}. */
@@ -171,24 +171,24 @@ public final class MongoInbox {
 
   /** How many duplicates the handlers of this object have received. */
   public long duplicates() {
-    return run.duplicates();
+    return runner.duplicates();
   }
 
   /** What a consumer needs to know of the inbox. */
   private abstract class Memory implements Remembers, DeduplicatingHandler, PlacementStore.Source {
-    final void run(List<Received> messages, InboxRun.Work work) throws Exception {
-      CurrentCall.announce(this, MongoInbox.this);
-      run.run(messages, work);
+    final void processOnce(List<Received> messages, InboxRun.Work work) throws Exception {
+      CurrentCall.announceHandler(this, MongoInbox.this);
+      runner.processOnce(messages, work);
     }
 
     @Override
     public Duration remembers() {
-      return remembers;
+      return retention;
     }
 
     @Override
     public String memory() {
-      return MEMORY;
+      return DESCRIPTION;
     }
 
     @Override
@@ -198,12 +198,12 @@ public final class MongoInbox {
 
     @Override
     public NeededStore database() {
-      return run;
+      return runner;
     }
 
     @Override
-    public Runnable serve(String topic, String consumerGroup) {
-      return groups.serve(topic, consumerGroup);
+    public Runnable registerConsumer(String topic, String consumerGroup) {
+      return servedGroups.registerConsumer(topic, consumerGroup);
     }
   }
 
@@ -216,7 +216,7 @@ public final class MongoInbox {
 
     @Override
     public void handle(Received message) throws Exception {
-      run(List.of(message), (fresh, session) -> work.handle(message, session));
+      processOnce(List.of(message), (fresh, session) -> work.handle(message, session));
     }
   }
 
@@ -229,7 +229,7 @@ public final class MongoInbox {
 
     @Override
     public void handle(List<Received> messages) throws Exception {
-      run(messages, work::handle);
+      processOnce(messages, work::handle);
     }
   }
 }

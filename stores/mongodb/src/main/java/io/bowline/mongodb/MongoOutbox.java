@@ -83,15 +83,15 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   private final String name;
   private final Set<Runnable> listeners;
   private final Settings settings;
-  private final OutboxAppend append;
+  private final OutboxAppend appender;
   private final OutboxLanes lanes;
   private final OutboxRows rows;
   private final OutboxParking parking;
-  private final ParkedRows parked;
-  private final LaneScan scan;
+  private final ParkedRows parkedRows;
+  private final LaneScan laneScan;
 
   private record Settings(
-      OutboxBound bound,
+      OutboxBound pendingLimit,
       @Nullable String source,
       Telemetry telemetry,
       MessageInterceptors interceptors) {}
@@ -108,26 +108,27 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     this.name = name;
     this.listeners = listeners;
     this.settings = settings;
-    this.append = new OutboxAppend(mongo, name);
+    this.appender = new OutboxAppend(mongo, name);
     this.lanes = new OutboxLanes(mongo, name);
     this.rows = new OutboxRows(mongo, name, lanes);
     this.parking = new OutboxParking(mongo, name, lanes);
-    this.parked = new ParkedRows(mongo, name, parking, settings.source);
-    this.scan = new LaneScan(mongo, name, parking);
+    this.parkedRows = new ParkedRows(mongo, name, parking, settings.source);
+    this.laneScan = new LaneScan(mongo, name, parking);
   }
 
   /**
    * An outbox in a database of the business data's replica set, which is not used before the first
    * call.
    *
-   * @param client the one whose sessions are passed to {@link #append}
+   * @param client the one whose sessions are passed to {@link #appender}
    * @param name separates its messages from those of other outboxes in this database
    * @throws IllegalArgumentException unless the name has from 1 to 64 printable ASCII characters
    *     without spaces
    */
   public static MongoOutbox in(MongoClient client, String database, String name) {
     OutboxBound bound =
-        new OutboxBound(ShortName.checked("an outbox", name), OutboxBound.DEFAULT_MOST, true);
+        new OutboxBound(
+            ShortName.requireValid("an outbox", name), OutboxBound.DEFAULT_MAX_PENDING, true);
     return new MongoOutbox(
         new Mongo(
             client,
@@ -142,7 +143,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
         new Settings(bound, null, Telemetry.NONE, MessageInterceptors.NONE));
   }
 
-  private MongoOutbox with(
+  private MongoOutbox withSettings(
       OutboxBound bound,
       @Nullable String source,
       Telemetry telemetry,
@@ -160,17 +161,17 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    * @param source the name of the relay's producer
    */
   public MongoOutbox keySequences(String source) {
-    return with(
-        settings.bound,
-        Names.required("source", source),
+    return withSettings(
+        settings.pendingLimit,
+        Names.requireNonBlank("source", source),
         settings.telemetry,
         settings.interceptors);
   }
 
   /** Stores the caller's trace context with each message, for the relay. The default is none. */
   public MongoOutbox observations(ObservationRegistry registry) {
-    return with(
-        settings.bound,
+    return withSettings(
+        settings.pendingLimit,
         settings.source,
         settings.telemetry.observations(registry),
         settings.interceptors);
@@ -178,11 +179,11 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   /** Adds an interceptor, which sees each message before it is stored. The default is none. */
   public MongoOutbox intercept(MessageInterceptor interceptor) {
-    return with(
-        settings.bound,
+    return withSettings(
+        settings.pendingLimit,
         settings.source,
         settings.telemetry,
-        settings.interceptors.and(interceptor));
+        settings.interceptors.followedBy(interceptor));
   }
 
   /**
@@ -192,14 +193,20 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    * @throws IllegalArgumentException unless it is from 1 to 10,000,000
    */
   public MongoOutbox maxPending(long messages) {
-    return with(
-        settings.bound.limit(messages), settings.source, settings.telemetry, settings.interceptors);
+    return withSettings(
+        settings.pendingLimit.withLimit(messages),
+        settings.source,
+        settings.telemetry,
+        settings.interceptors);
   }
 
   /** Only logs a warning beyond {@link #maxPending}. The default is off. */
   public MongoOutbox warnWhenFull() {
-    return with(
-        settings.bound.refusing(false), settings.source, settings.telemetry, settings.interceptors);
+    return withSettings(
+        settings.pendingLimit.withRefusal(false),
+        settings.source,
+        settings.telemetry,
+        settings.interceptors);
   }
 
   /**
@@ -232,30 +239,30 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     try {
       return messages.isEmpty() ? List.of() : appendAndNotify(session, messages);
     } catch (RuntimeException | Error failure) {
-      append.preventCommit(session);
+      appender.preventCommit(session);
       throw failure;
     }
   }
 
   private List<String> appendAndNotify(ClientSession session, List<Message> messages) {
-    mongo.check();
+    mongo.checkSetupIfDue();
     List<Message> named =
         messages.stream()
-            .map(one -> OutboxMessages.prepared(name, settings.interceptors, one))
+            .map(one -> OutboxMessages.prepareForStorage(name, settings.interceptors, one))
             .toList();
-    if (!settings.bound.admits(rows::count, this::countApart, named.size())) {
-      throw new TooManyPending(name, settings.bound.most());
+    if (!settings.pendingLimit.tryAdmit(rows::countUpTo, this::countInBackground, named.size())) {
+      throw new TooManyPending(name, settings.pendingLimit.maxPending());
     }
-    AppendObservations.around(
-        settings.telemetry, named, traced -> append.append(session, traced, settings.source));
+    AppendObservations.observeAppend(
+        settings.telemetry, named, traced -> appender.append(session, traced, settings.source));
     // The rows are not committed yet, but the relay queries again after growing pauses.
     wake();
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
 
-  private CompletableFuture<Long> countApart(long most) {
+  private CompletableFuture<Long> countInBackground(long maxRows) {
     return CompletableFuture.supplyAsync(
-        () -> rows.count(most), task -> Threads.start("bowline-outbox-count-" + name, task));
+        () -> rows.countUpTo(maxRows), task -> Threads.start("bowline-outbox-count-" + name, task));
   }
 
   /**
@@ -265,7 +272,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   public void preventCommit(ClientSession session) {
-    append.preventCommit(session);
+    appender.preventCommit(session);
   }
 
   /**
@@ -278,9 +285,9 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    * @throws Exception what the work throws
    */
   public <T> T inTransaction(Work<T> work) throws Exception {
-    mongo.check();
+    mongo.checkSetupIfDue();
     try (ClientSession session = mongo.startSession()) {
-      T result = Transactions.run(session, TRANSACTION_TIMEOUT, work::in);
+      T result = Transactions.runWithRetries(session, TRANSACTION_TIMEOUT, work::in);
       wake();
       return result;
     }
@@ -293,50 +300,52 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     listeners.forEach(Runnable::run);
   }
 
-  private static Binary keyDigest(String token) {
+  private static Binary parseKeyDigest(String token) {
     return new Binary(HexFormat.of().parseHex(token));
   }
 
   @Override
   public List<Parked> parked(int most) {
-    return parking.parked(most);
+    return parking.listParked(most);
   }
 
   @Override
   public Optional<Parked> findParked(String token) {
-    return parking.find(keyDigest(token));
+    return parking.findParked(parseKeyDigest(token));
   }
 
   @Override
   public List<OutboxRow> parkedRows(String token, int most, long bytes) {
-    return parked.readFirstRows(keyDigest(token), most, bytes);
+    return parkedRows.readFirstRows(parseKeyDigest(token), most, bytes);
   }
 
   @Override
   public boolean unpark(String token) {
-    boolean found = parked.unpark(keyDigest(token));
+    boolean found = parkedRows.unpark(parseKeyDigest(token));
     wake();
     return found;
   }
 
   @Override
   public boolean correct(String token, Message corrected, String who) {
-    String id = Names.required("message id", corrected.id().orElse(""));
-    return keyDigest(token).equals(new Binary(OutboxMessages.keyDigest(corrected)))
-        && replace(token, id, corrected, who);
+    String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
+    return parseKeyDigest(token).equals(new Binary(OutboxMessages.keyDigest(corrected)))
+        && replaceParkedMessage(token, id, corrected, who);
   }
 
   @Override
   public boolean drop(String token, String messageId, String who) {
-    return replace(token, messageId, null, who);
+    return replaceParkedMessage(token, messageId, null, who);
   }
 
-  private boolean replace(String token, String id, @Nullable Message by, String who) {
+  private boolean replaceParkedMessage(
+      String token, String id, @Nullable Message replacement, String who) {
     Objects.requireNonNull(who);
-    Instant now = Instant.ofEpochMilli(mongo.call("Reading the time", mongo::now));
-    boolean replaced = parked.replace(keyDigest(token), id, by);
+    Instant now =
+        Instant.ofEpochMilli(mongo.runOperation("Reading the time", mongo::queryNowMillis));
+    boolean replaced = parkedRows.replaceAndUnpark(parseKeyDigest(token), id, replacement);
     if (replaced) {
-      String verb = by == null ? "dropped" : "corrected";
+      String verb = replacement == null ? "dropped" : "corrected";
       ChangeLog.record(who, now, "%s message %s of outbox %s".formatted(verb, id, name));
       wake();
     }
@@ -354,7 +363,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public Pending pending(int most) {
-    return rows.pending(most);
+    return rows.countPending(most);
   }
 
   @Override
@@ -397,7 +406,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public Standing beat(String relay, Duration lease) {
-    return lanes.beat(relay, lease);
+    return lanes.renewLeases(relay, lease);
   }
 
   /**
@@ -415,7 +424,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public List<LaneLease> take(String relay, int most, Duration lease) {
-    return lanes.take(relay, most, lease);
+    return lanes.acquireFreeLanes(relay, most, lease);
   }
 
   /**
@@ -424,7 +433,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public void giveBack(List<LaneLease> leases) {
-    lanes.giveBack(leases);
+    lanes.releaseLeases(leases);
   }
 
   /**
@@ -433,7 +442,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public void leave(String relay) {
-    lanes.leave(relay);
+    lanes.deregisterRelay(relay);
   }
 
   /**
@@ -442,7 +451,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public List<Integer> ready(String relay) {
-    return scan.findLanesWithRows(lanes, relay);
+    return laneScan.findLanesWithRows(lanes, relay);
   }
 
   /**
@@ -479,7 +488,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public LanePages readFrom(List<LaneSeek> seeks, long bytes) {
-    return scan.read(seeks, bytes);
+    return laneScan.read(seeks, bytes);
   }
 
   /**
@@ -512,7 +521,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public long sumOfIds(LaneLease lease, long last) {
-    return scan.sumOfIds(lease.lane(), last);
+    return laneScan.sumOfIds(lease.lane(), last);
   }
 
   /**
@@ -530,7 +539,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
-    return rows.finish(confirmed);
+    return rows.deleteByIds(confirmed);
   }
 
   /**
@@ -539,7 +548,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
-    return rows.finishMessages(confirmed);
+    return rows.deleteIfUnchanged(confirmed);
   }
 
   /**
@@ -574,7 +583,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   public static List<String> names(MongoClient client, String database) {
-    return OutboxRows.outboxes(
+    return OutboxRows.listOutboxNames(
         new Mongo(client, database, Schema.LANES, Schema.OUTBOX, Schema.PARKED));
   }
 
@@ -586,7 +595,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   public boolean knowsNumbersOf(String token) {
-    return parked.knowsNumbers(keyDigest(token));
+    return parkedRows.isUnnumberedOrHasCounter(parseKeyDigest(token));
   }
 
   /**

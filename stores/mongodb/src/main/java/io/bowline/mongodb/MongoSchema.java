@@ -16,6 +16,6 @@ public final class MongoSchema {
    * @throws MongoStoreException if MongoDB fails
    */
   public static void create(MongoClient client, String database) {
-    new Mongo(client, database).create();
+    new Mongo(client, database).createCollections();
   }
 }

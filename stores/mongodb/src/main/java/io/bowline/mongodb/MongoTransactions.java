@@ -27,7 +27,7 @@ public interface MongoTransactions {
   @Internal
   static ClientSession adopt(ClientSession session, Duration timeout) {
     Transactions.setTimeout(session, timeout);
-    return Transactions.repeatingCommits(session);
+    return Transactions.withCommitRetries(session);
   }
 
   /** The work of one transaction. */

@@ -40,7 +40,7 @@ final class MongoConflictsIT {
   private final String name = "case-" + UUID.randomUUID();
   private final MongoCollection<Document> sums;
   private final MongoInbox inbox;
-  private final Received message = InboxMessages.stamped(name, "key", "1");
+  private final Received message = InboxMessages.withStamp(name, "key", "1");
 
   MongoConflictsIT() {
     inbox = MongoInbox.in(client, "shop", "billing");

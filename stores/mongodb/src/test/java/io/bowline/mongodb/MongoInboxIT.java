@@ -77,7 +77,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   }
 
   private Received message(String id) {
-    return InboxMessages.stamped(topic, "key", id);
+    return InboxMessages.withStamp(topic, "key", id);
   }
 
   private void apply(Received message, ClientSession session) {
@@ -103,7 +103,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
                   MongoException.class, () -> effects.insertMany(session, List.of(twice, twice)));
             });
     Exception failure = assertThrows(RuntimeException.class, () -> catching.handle(message("1")));
-    assertTrue(calls.get() <= InboxVerdict.ATTEMPTS, calls + " calls");
+    assertTrue(calls.get() <= InboxVerdict.MAX_ATTEMPTS, calls + " calls");
     assertTrue(String.valueOf(failure.getMessage()).contains("duplicate key"), failure::toString);
     assertEquals(List.of(), applied());
   }
@@ -278,7 +278,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
         handler.handle(message);
         return true;
       } catch (Postponed conflict) {
-        assertEquals(InboxVerdict.Cause.LOST, Failures.causeOf(conflict));
+        assertEquals(InboxVerdict.Cause.LOST, Failures.classify(conflict));
       }
     }
     return false;

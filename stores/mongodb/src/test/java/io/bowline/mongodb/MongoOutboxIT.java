@@ -201,7 +201,7 @@ final class MongoOutboxIT {
       Handler inbox = MongoInbox.in(client, "shop", "billing").handler((message, session) -> {});
       assertRefused(
           "--replSet",
-          () -> inbox.handle(InboxMessages.stamped("orders", "a", "1")),
+          () -> inbox.handle(InboxMessages.withStamp("orders", "a", "1")),
           Postponed.class);
       assertRefused("--replSet", () -> bowline.consumer("orders", "billing").start(inbox));
     }

@@ -138,7 +138,7 @@ final class ReleasedCollectionsIT {
       handler.handle(message);
     }
     handler.handle(ReleasedCollectionsWriter.event("published again"));
-    handler.handle(InboxMessages.stamped(TOPIC, "user-1", "new"));
+    handler.handle(InboxMessages.withStamp(TOPIC, "user-1", "new"));
     assertEquals(List.of("new"), handled);
   }
 

@@ -121,8 +121,8 @@ final class ReleasedCollectionsWriter {
   /** A stamped message, one of a plain client, and a CloudEvent. */
   static List<Received> processed() {
     return List.of(
-        InboxMessages.stamped(TOPIC, "user-1", "stamped"),
-        InboxMessages.plain(TOPIC, "plain"),
+        InboxMessages.withStamp(TOPIC, "user-1", "stamped"),
+        InboxMessages.withoutStamp(TOPIC, "plain"),
         event("first"));
   }
 

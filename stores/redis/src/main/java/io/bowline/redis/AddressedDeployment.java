@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class AddressedDeployment implements Deployment {
   private final List<RedisURI> nodes;
   private final RedisClient client;
-  private final SinglePrimary single;
-  private volatile Deployment found;
+  private final SinglePrimary singlePrimary;
+  private volatile Deployment detectedDeployment;
   private @Nullable RedisClusterClient clusterClient;
   private boolean closed;
 
@@ -36,20 +36,21 @@ final class AddressedDeployment implements Deployment {
     ClientOptions.Builder options =
         ClientOptions.builder()
             .disconnectedBehavior(ClientOptions.DisconnectedBehavior.REJECT_COMMANDS);
-    configure(options);
+    applyCommonOptions(options);
     client = RedisClient.create(nodes.get(0));
     client.setOptions(options.build());
-    single = new SinglePrimary(this::connectUnlessCluster, new SentinelWatch(client, nodes.get(0)));
-    found = single;
+    singlePrimary =
+        new SinglePrimary(this::connectUnlessCluster, new SentinelWatch(client, nodes.get(0)));
+    detectedDeployment = singlePrimary;
   }
 
-  private static void configure(ClientOptions.Builder options) {
-    neverTwice(options)
+  private static void applyCommonOptions(ClientOptions.Builder options) {
+    disableCommandReplay(options)
         .socketOptions(SocketOptions.builder().connectTimeout(RedisAccess.ANSWER_WITHIN).build())
         .timeoutOptions(TimeoutOptions.enabled(RedisAccess.ANSWER_WITHIN));
   }
 
-  private static ClientOptions.Builder neverTwice(ClientOptions.Builder options) {
+  private static ClientOptions.Builder disableCommandReplay(ClientOptions.Builder options) {
     try {
       return options.replayFilter(command -> true);
     } catch (NoSuchMethodError old) {
@@ -79,7 +80,7 @@ final class AddressedDeployment implements Deployment {
    */
   private static boolean isCluster(StatefulRedisConnection<String, byte[]> connection) {
     try {
-      return Link.answer(connection.async().clusterNodes()).contains("myself");
+      return Link.awaitAnswer(connection.async().clusterNodes()).contains("myself");
     } catch (RuntimeException | TimeoutException unsupported) {
       return false;
     }
@@ -88,19 +89,19 @@ final class AddressedDeployment implements Deployment {
   @Override
   public List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException {
     try {
-      return found.run(script, keys, values);
+      return detectedDeployment.run(script, keys, values);
     } catch (ClusterFound nothingSent) {
-      return cluster().run(script, keys, values);
+      return switchToCluster().run(script, keys, values);
     }
   }
 
-  private synchronized Deployment cluster() {
+  private synchronized Deployment switchToCluster() {
     if (clusterClient == null && !closed) {
       clusterClient = RedisClusterClient.create(client.getResources(), nodes);
       clusterClient.setOptions(clusterOptions());
-      found = new Cluster(clusterClient);
+      detectedDeployment = new Cluster(clusterClient);
     }
-    return found;
+    return detectedDeployment;
   }
 
   /**
@@ -114,13 +115,13 @@ final class AddressedDeployment implements Deployment {
             .validateClusterNodeMembership(false)
             .topologyRefreshOptions(
                 ClusterTopologyRefreshOptions.builder().enableAllAdaptiveRefreshTriggers().build());
-    configure(options);
+    applyCommonOptions(options);
     return options.build();
   }
 
   @Override
   public boolean isSharded() {
-    return found.isSharded();
+    return detectedDeployment.isSharded();
   }
 
   @Override
@@ -129,9 +130,9 @@ final class AddressedDeployment implements Deployment {
       return;
     }
     closed = true;
-    single.close();
+    singlePrimary.close();
     if (clusterClient != null) {
-      found.close();
+      detectedDeployment.close();
       clusterClient.shutdown();
     }
     client.shutdown();

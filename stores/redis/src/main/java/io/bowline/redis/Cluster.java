@@ -32,19 +32,19 @@ final class Cluster implements Deployment {
    * The longest time for which calls to a silent node fail at once: 15 s. A thread that renews
    * leases one after another would otherwise wait so often that those on healthy shards expire.
    */
-  private static final Duration AVOIDED_FOR = Duration.ofSeconds(15);
+  private static final Duration FAIL_FAST_PERIOD = Duration.ofSeconds(15);
 
   private final RedisClusterClient client;
-  private final DurabilityWarnings durability = new DurabilityWarnings();
-  private final CurrentLink<StatefulRedisClusterConnection<String, byte[]>> current =
+  private final DurabilityWarnings durabilityWarnings = new DurabilityWarnings();
+  private final CurrentLink<StatefulRedisClusterConnection<String, byte[]>> currentLink =
       new CurrentLink<>(this::connect);
 
   /** Since when nodes are silent, by {@link System#nanoTime}. */
-  private final Map<Node, Long> silent = new ConcurrentHashMap<>();
+  private final Map<Node, Long> silentSinceNanos = new ConcurrentHashMap<>();
 
-  private volatile boolean connected;
-  private boolean renewing;
-  private long mayRenewAt = System.nanoTime();
+  private volatile boolean hasEverConnected;
+  private boolean reconnecting;
+  private long earliestReconnectNanos = System.nanoTime();
 
   private record Node(String host, int port) {
     static Node of(RedisClusterNode node) {
@@ -70,26 +70,26 @@ final class Cluster implements Deployment {
       var unused = client.refreshPartitionsAsync();
       throw unreachable;
     }
-    connected = true;
+    hasEverConnected = true;
     probePrimaries(connection);
     return new Link<>(connection, connection.async());
   }
 
   @Override
   public List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException {
-    try (Link<StatefulRedisClusterConnection<String, byte[]>> link = current.acquire()) {
+    try (Link<StatefulRedisClusterConnection<String, byte[]>> link = currentLink.acquire()) {
       try {
-        return runOn(link, script, keys, values);
+        return runOnPrimaryOfSlot(link, script, keys, values);
       } catch (RuntimeException | TimeoutException failure) {
-        if (mayHaveMoved(failure)) {
-          renew(link);
+        if (suggestsTopologyChange(failure)) {
+          reconnectInBackground(link);
         }
         throw failure;
       }
     }
   }
 
-  private List<Object> runOn(
+  private List<Object> runOnPrimaryOfSlot(
       Link<StatefulRedisClusterConnection<String, byte[]>> link,
       Script script,
       String[] keys,
@@ -101,63 +101,63 @@ final class Cluster implements Deployment {
       throw new IllegalStateException("no node of the cluster serves slot " + slot);
     }
     Node node = Node.of(primary);
-    Long since = silent.get(node);
-    if (since != null && isRecent(since)) {
+    Long since = silentSinceNanos.get(node);
+    if (since != null && isInFailFastPeriod(since)) {
       throw new IllegalStateException("the cluster's node " + node + " does not answer");
     }
     try {
-      if (!Link.answer(link.connection.getConnectionAsync(node.host, node.port)).isOpen()) {
+      if (!Link.awaitAnswer(link.connection.getConnectionAsync(node.host, node.port)).isOpen()) {
         throw new IllegalStateException("the cluster's node " + node + " closed the connection");
       }
       return link.run(script, keys, values);
     } catch (TimeoutException | RedisConnectionException unreachable) {
-      silent.put(node, System.nanoTime());
+      silentSinceNanos.put(node, System.nanoTime());
       throw unreachable;
     }
   }
 
-  private static boolean isRecent(long since) {
-    return System.nanoTime() - since < AVOIDED_FOR.toNanos();
+  private static boolean isInFailFastPeriod(long sinceNanos) {
+    return System.nanoTime() - sinceNanos < FAIL_FAST_PERIOD.toNanos();
   }
 
   /**
    * Whether a failure suggests that the layout of the cluster has changed. Other errors of a
    * server, such as a full memory, would recur on a new connection.
    */
-  private static boolean mayHaveMoved(Exception failure) {
+  private static boolean suggestsTopologyChange(Exception failure) {
     return !(failure instanceof RedisCommandExecutionException)
         || Stream.of("CLUSTERDOWN", "MOVED", "READONLY", "LOADING")
             .anyMatch(String.valueOf(failure.getMessage())::startsWith);
   }
 
-  private void renew(Link<StatefulRedisClusterConnection<String, byte[]>> old) {
-    if (!current.is(old) || !beginRenewal()) {
+  private void reconnectInBackground(Link<StatefulRedisClusterConnection<String, byte[]>> old) {
+    if (!currentLink.isCurrent(old) || !tryBeginReconnect()) {
       return;
     }
-    silent.values().removeIf(since -> !isRecent(since));
+    silentSinceNanos.values().removeIf(since -> !isInFailFastPeriod(since));
     var unused =
         CompletableFuture.completedFuture(client)
             .thenCompose(RedisClusterClient::refreshPartitionsAsync)
             .thenCompose(refreshed -> client.connectAsync(RedisAccess.CODEC))
             .thenAccept(
                 next -> {
-                  current.replace(old, new Link<>(next, next.async()));
+                  currentLink.replace(old, new Link<>(next, next.async()));
                   probePrimaries(next);
                 })
-            .whenComplete((renewed, failure) -> endRenewal(failure));
+            .whenComplete((renewed, failure) -> endReconnect(failure));
   }
 
-  private synchronized boolean beginRenewal() {
-    if (renewing || System.nanoTime() - mayRenewAt < 0) {
+  private synchronized boolean tryBeginReconnect() {
+    if (reconnecting || System.nanoTime() - earliestReconnectNanos < 0) {
       return false;
     }
-    renewing = true;
+    reconnecting = true;
     return true;
   }
 
-  private synchronized void endRenewal(@Nullable Throwable failure) {
-    renewing = false;
-    mayRenewAt = System.nanoTime() + REPLACED_APART.toNanos();
+  private synchronized void endReconnect(@Nullable Throwable failure) {
+    reconnecting = false;
+    earliestReconnectNanos = System.nanoTime() + MIN_RECONNECT_INTERVAL.toNanos();
     if (failure != null) { // the calls report the outage, and the next one tries again
       log.debug("Cannot reconnect to the Redis cluster", failure);
     }
@@ -176,8 +176,8 @@ final class Cluster implements Deployment {
                     (info, failure) -> {
                       if (failure == null
                           || failure.getCause() instanceof RedisCommandExecutionException) {
-                        silent.remove(node);
-                        durability.check(failure == null ? info : "");
+                        silentSinceNanos.remove(node);
+                        durabilityWarnings.logNewRisks(failure == null ? info : "");
                       }
                     });
       }
@@ -186,11 +186,11 @@ final class Cluster implements Deployment {
 
   @Override
   public boolean isSharded() {
-    return connected;
+    return hasEverConnected;
   }
 
   @Override
   public void close() {
-    current.close();
+    currentLink.close();
   }
 }

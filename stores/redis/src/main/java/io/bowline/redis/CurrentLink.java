@@ -14,7 +14,7 @@ final class CurrentLink<C extends StatefulConnection<String, byte[]>> {
   private final Supplier<Link<C>> connector;
 
   /** The connection, or the attempt to open one, for which all callers wait together. */
-  private @Nullable CompletableFuture<Link<C>> link;
+  private @Nullable CompletableFuture<Link<C>> linkFuture;
 
   private boolean closed;
 
@@ -24,33 +24,33 @@ final class CurrentLink<C extends StatefulConnection<String, byte[]>> {
 
   /** The connection for one call, which closes it afterwards. */
   Link<C> acquire() {
-    Link<C> open = await();
-    while (!open.acquire()) { // the connection was replaced meanwhile
-      open = await();
+    Link<C> open = connectOrAwait();
+    while (!open.tryAcquire()) { // the connection was replaced meanwhile
+      open = connectOrAwait();
     }
     return open;
   }
 
   /** One caller connects, while others wait for its connection or its failure. */
-  private Link<C> await() {
+  private Link<C> connectOrAwait() {
     CompletableFuture<Link<C>> shared;
     boolean first;
     synchronized (this) {
       if (closed) {
         throw new IllegalStateException("this access is closed");
       }
-      shared = link;
+      shared = linkFuture;
       first = shared == null;
       if (shared == null) {
         shared = new CompletableFuture<>();
-        link = shared;
+        linkFuture = shared;
       }
     }
     if (first) {
       connect(shared);
     }
     try {
-      return Link.answer(shared);
+      return Link.awaitAnswer(shared);
     } catch (TimeoutException none) {
       throw new IllegalStateException(
           "no connection within " + RedisAccess.ANSWER_WITHIN.toSeconds() + " s", none);
@@ -62,33 +62,34 @@ final class CurrentLink<C extends StatefulConnection<String, byte[]>> {
       attempt.complete(connector.get());
     } catch (RuntimeException | Error failure) {
       synchronized (this) {
-        link = null;
+        linkFuture = null;
       }
       attempt.completeExceptionally(failure);
     }
   }
 
-  synchronized boolean is(Link<C> open) {
-    return link != null && link.getNow(null) == open;
+  synchronized boolean isCurrent(Link<C> open) {
+    return linkFuture != null && linkFuture.getNow(null) == open;
   }
 
   /** Makes the next caller open a new connection, unless this one has been replaced already. */
   void discard(Link<C> old) {
-    if (swap(old, null)) {
+    if (swapIfCurrent(old, null)) {
       old.close();
     }
   }
 
   /** Replaces a connection by an open one, which is closed if it is no longer needed. */
   void replace(Link<C> old, Link<C> next) {
-    Link<C> needless = swap(old, CompletableFuture.completedFuture(next)) ? old : next;
+    Link<C> needless = swapIfCurrent(old, CompletableFuture.completedFuture(next)) ? old : next;
     needless.close();
   }
 
-  private synchronized boolean swap(Link<C> old, @Nullable CompletableFuture<Link<C>> next) {
-    boolean current = is(old);
+  private synchronized boolean swapIfCurrent(
+      Link<C> old, @Nullable CompletableFuture<Link<C>> next) {
+    boolean current = isCurrent(old);
     if (current) {
-      link = next;
+      linkFuture = next;
     }
     return current;
   }
@@ -98,8 +99,8 @@ final class CurrentLink<C extends StatefulConnection<String, byte[]>> {
     CompletableFuture<Link<C>> last;
     synchronized (this) {
       closed = true;
-      last = link;
-      link = null;
+      last = linkFuture;
+      linkFuture = null;
     }
     if (last != null) {
       var unused = last.thenAccept(Link::abort);

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeoutException;
 /** The servers behind a {@link RedisAccess}, and the way to the one that has a key. Thread-safe. */
 interface Deployment {
   /** The shortest time between replacing two connections after failures: 1 s. */
-  Duration REPLACED_APART = Duration.ofSeconds(1);
+  Duration MIN_RECONNECT_INTERVAL = Duration.ofSeconds(1);
 
   /** Runs a script at most once, on the primary that has its keys. */
   List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException;

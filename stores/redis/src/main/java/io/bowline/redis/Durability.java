@@ -15,8 +15,8 @@ final class Durability {
    *
    * @param info the answer to {@code INFO}; empty if the command is forbidden
    */
-  static List<String> findings(String info) {
-    Map<String, String> facts = facts(info);
+  static List<String> findDataLossRisks(String info) {
+    Map<String, String> facts = parseInfo(info);
     List<String> findings = new ArrayList<>();
     String policy = facts.getOrDefault("maxmemory_policy", "");
     if (policy.isEmpty()) {
@@ -38,7 +38,7 @@ final class Durability {
     return findings;
   }
 
-  private static Map<String, String> facts(String info) {
+  private static Map<String, String> parseInfo(String info) {
     Map<String, String> facts = new HashMap<>();
     info.lines()
         .map(line -> line.split(":", 2))

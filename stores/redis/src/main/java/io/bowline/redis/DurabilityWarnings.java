@@ -10,15 +10,15 @@ import org.slf4j.LoggerFactory;
 final class DurabilityWarnings {
   private static final Logger log = LoggerFactory.getLogger(RedisAccess.class);
 
-  private final Set<String> logged = ConcurrentHashMap.newKeySet();
+  private final Set<String> loggedWarnings = ConcurrentHashMap.newKeySet();
 
   /**
    * Logs each new risk of data loss in a server's answer to {@code INFO}. The answer is empty if
    * the command is forbidden.
    */
-  void check(String info) {
-    for (String finding : Durability.findings(info)) {
-      if (logged.add(finding)) {
+  void logNewRisks(String info) {
+    for (String finding : Durability.findDataLossRisks(info)) {
+      if (loggedWarnings.add(finding)) {
         log.warn("Redis may lose data of Bowline: {}", finding);
       }
     }

@@ -16,16 +16,16 @@ final class Keys {
    * A key for these names. They are all in braces, so that different names can have different
    * slots.
    */
-  static String of(String what, Object... names) {
-    StringBuilder key = new StringBuilder(PREFIX).append(what).append(":{");
+  static String of(String kind, Object... names) {
+    StringBuilder key = new StringBuilder(PREFIX).append(kind).append(":{");
     for (int i = 0; i < names.length; i++) {
-      key.append(i > 0 ? "/" : "").append(plain(names[i].toString()));
+      key.append(i > 0 ? "/" : "").append(escapeName(names[i].toString()));
     }
     return key.append('}').toString();
   }
 
   /** Escapes slashes, braces and spaces. */
-  private static String plain(String name) {
+  private static String escapeName(String name) {
     return URLEncoder.encode(name, UTF_8);
   }
 }

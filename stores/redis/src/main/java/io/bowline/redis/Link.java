@@ -21,41 +21,44 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCloseable {
   final C connection;
-  private final RedisScriptingAsyncCommands<String, byte[]> scripts;
+  private final RedisScriptingAsyncCommands<String, byte[]> scriptCommands;
 
   /** The running calls, and one more until the link is replaced. */
-  private final AtomicInteger users = new AtomicInteger(1);
+  private final AtomicInteger referenceCount = new AtomicInteger(1);
 
-  private volatile long answered = System.nanoTime();
+  private volatile long lastAnswerNanos = System.nanoTime();
 
-  Link(C connection, RedisScriptingAsyncCommands<String, byte[]> scripts) {
+  Link(C connection, RedisScriptingAsyncCommands<String, byte[]> scriptCommands) {
     this.connection = connection;
-    this.scripts = scripts;
+    this.scriptCommands = scriptCommands;
   }
 
   /** Begins a use, which {@link #close} ends; false if the connection has been closed. */
-  boolean acquire() {
-    return users.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
+  boolean tryAcquire() {
+    return referenceCount.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
   }
 
   List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException {
     List<Object> answer;
     try {
-      answer = answer(scripts.evalsha(script.digest(), ScriptOutputType.MULTI, keys, values));
+      answer =
+          awaitAnswer(
+              scriptCommands.evalsha(script.digest(), ScriptOutputType.MULTI, keys, values));
     } catch (RedisNoScriptException notSeenYet) {
-      answer = answer(scripts.eval(script.text(), ScriptOutputType.MULTI, keys, values));
+      answer =
+          awaitAnswer(scriptCommands.eval(script.text(), ScriptOutputType.MULTI, keys, values));
     }
-    answered = System.nanoTime();
+    lastAnswerNanos = System.nanoTime();
     return answer;
   }
 
   /** Whether no answer arrived since this time of {@link System#nanoTime}. */
   boolean isSilentSince(long nanos) {
-    return answered - nanos < 0;
+    return lastAnswerNanos - nanos < 0;
   }
 
   /** Waits at most {@link RedisAccess#ANSWER_WITHIN}, or the client's own timeout. */
-  static <T> T answer(Future<T> asked) throws TimeoutException {
+  static <T> T awaitAnswer(Future<T> asked) throws TimeoutException {
     try {
       return asked.get(RedisAccess.ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -80,7 +83,7 @@ final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCl
 
   /** Closes the connection although calls may use it, and waits until it is closed. */
   void abort() {
-    if (users.getAndSet(0) > 0) {
+    if (referenceCount.getAndSet(0) > 0) {
       connection.close();
     }
   }
@@ -88,7 +91,7 @@ final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCl
   /** Ends one use of the connection, and closes it after the last one. */
   @Override
   public void close() {
-    if (users.decrementAndGet() == 0) {
+    if (referenceCount.decrementAndGet() == 0) {
       var unused = connection.closeAsync();
     }
   }

@@ -100,13 +100,14 @@ public final class RedisAccess implements AutoCloseable {
    * @return its answer: texts as bytes, numbers as Long
    * @throws RedisStoreException if it failed, or its result is unknown
    */
-  List<Object> run(String what, Script script, List<String> keys, Object... arguments) {
+  List<Object> runScript(String what, Script script, List<String> keys, Object... arguments) {
     String[] names = keys.toArray(String[]::new);
-    byte[][] values = Values.of(arguments);
+    byte[][] values = Values.encodeArguments(arguments);
     try {
       return deployment.run(script, names, values);
     } catch (RuntimeException | TimeoutException failure) {
-      throw new RedisStoreException(what + " in Redis failed: " + describe(failure), failure);
+      throw new RedisStoreException(
+          what + " in Redis failed: " + describeFailure(failure), failure);
     }
   }
 
@@ -115,7 +116,7 @@ public final class RedisAccess implements AutoCloseable {
     return deployment.isSharded();
   }
 
-  private String describe(Exception failure) {
+  private String describeFailure(Exception failure) {
     String message = failure.getMessage();
     if (failure instanceof TimeoutException) {
       return Objects.requireNonNullElse(

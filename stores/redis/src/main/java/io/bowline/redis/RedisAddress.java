@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /** Parses addresses of Redis, and keeps their passwords out of errors. */
 final class RedisAddress {
   /** Matches a host name or an IPv6 address. */
-  private static final Pattern HOST =
+  private static final Pattern VALID_HOST =
       Pattern.compile(
           "[^:@&;=]+|\\[?[\\p{XDigit}.]*:[\\p{XDigit}.]*:[\\p{XDigit}:.]*(?:%[\\w.-]+)?]?");
 
@@ -19,7 +19,7 @@ final class RedisAddress {
    * Matches a login with an unescaped character that ends the host part, so that the start of the
    * login would be taken for the host.
    */
-  private static final Pattern CUT_LOGIN = Pattern.compile("://[^/?#@]+[/?#][^=@]*@");
+  private static final Pattern UNESCAPED_LOGIN = Pattern.compile("://[^/?#@]+[/?#][^=@]*@");
 
   /**
    * Matches an address with several hosts. Its groups are the scheme with the login, the
@@ -36,17 +36,17 @@ final class RedisAddress {
    * @throws IllegalArgumentException if the address is invalid
    */
   static List<RedisURI> parse(String typed) {
-    String address = TypedText.address(typed);
+    String address = TypedText.cleanAddress(typed);
     Matcher several = SEVERAL_NODES.matcher(address);
     if (!several.matches()) {
-      return List.of(uri(address));
+      return List.of(parseUri(address));
     }
     List<String> hosts = List.of(several.group(2).split(",", -1));
     if (hosts.contains("")) {
-      throw malformed();
+      throw malformedAddressError();
     }
     List<RedisURI> nodes =
-        hosts.stream().map(host -> uri(several.group(1) + host + several.group(3))).toList();
+        hosts.stream().map(host -> parseUri(several.group(1) + host + several.group(3))).toList();
     if (nodes.get(0).getDatabase() != 0) {
       throw new IllegalArgumentException(
           "The address of Redis lists the nodes of a cluster and selects a database, but a cluster"
@@ -55,20 +55,20 @@ final class RedisAddress {
     return nodes;
   }
 
-  private static RedisURI uri(String address) {
+  private static RedisURI parseUri(String address) {
     RedisURI uri;
     try {
       uri = RedisURI.create(address);
     } catch (IllegalArgumentException | IllegalStateException notOne) {
-      throw malformed();
+      throw malformedAddressError();
     }
     // Lettuce takes for the host what it cannot parse, and names the host in errors and logs.
     boolean hostsAreValid =
         Stream.concat(Stream.of(uri), uri.getSentinels().stream())
             .map(RedisURI::getHost)
-            .allMatch(host -> host == null || HOST.matcher(host).matches());
-    if (!hostsAreValid || CUT_LOGIN.matcher(address).find()) {
-      throw malformed();
+            .allMatch(host -> host == null || VALID_HOST.matcher(host).matches());
+    if (!hostsAreValid || UNESCAPED_LOGIN.matcher(address).find()) {
+      throw malformedAddressError();
     }
     uri.setTimeout(RedisAccess.ANSWER_WITHIN);
     // Otherwise a sentinel that hangs is given a minute before the next one is asked.
@@ -77,7 +77,7 @@ final class RedisAddress {
   }
 
   /** The address and the cause are left out, since they may contain a password. */
-  private static IllegalArgumentException malformed() {
+  private static IllegalArgumentException malformedAddressError() {
     return new IllegalArgumentException(
         "The address of Redis cannot be read: it should be like redis://host:6379 or"
             + " rediss://user:password@host:6379/0, with / ? # @ % in the password"

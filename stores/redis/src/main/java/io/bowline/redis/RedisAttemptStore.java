@@ -22,7 +22,7 @@ public final class RedisAttemptStore implements AttemptStore {
    * Counts an attempt for each message. KEYS: the messages. ARGV: how long a count is kept, in
    * milliseconds.
    */
-  private static final Script BEGIN =
+  private static final Script INCREMENT_ATTEMPTS =
       Script.of(
           """
           local counts = {}
@@ -33,7 +33,7 @@ public final class RedisAttemptStore implements AttemptStore {
           return counts
           """);
 
-  private static final Script FORGIVE =
+  private static final Script DECREMENT_ATTEMPTS =
       Script.of(
           """
           for _, message in ipairs(KEYS) do
@@ -46,7 +46,7 @@ public final class RedisAttemptStore implements AttemptStore {
           return {}
           """);
 
-  private static final Script CLEAR =
+  private static final Script DELETE_ATTEMPTS =
       Script.of("for _, message in ipairs(KEYS) do redis.call('DEL', message) end return {}");
 
   private final RedisAccess redis;
@@ -60,18 +60,18 @@ public final class RedisAttemptStore implements AttemptStore {
     return new RedisAttemptStore(redis);
   }
 
-  private static List<String> keys(List<AttemptKey> messages) {
-    return messages.stream().map(RedisAttemptStore::key).toList();
+  private static List<String> redisKeys(List<AttemptKey> messages) {
+    return messages.stream().map(RedisAttemptStore::redisKey).toList();
   }
 
-  private static String key(AttemptKey message) {
+  private static String redisKey(AttemptKey message) {
     return Keys.of("attempt", message.topic(), message.group()) + ":" + message.messageId();
   }
 
   @Override
   public List<Integer> begin(List<AttemptKey> messages) {
     String what = "Counting attempts at " + messages.size() + " messages";
-    return redis.run(what, BEGIN, keys(messages), KEPT.toMillis()).stream()
+    return redis.runScript(what, INCREMENT_ATTEMPTS, redisKeys(messages), KEPT.toMillis()).stream()
         .map(count -> Math.toIntExact((Long) count))
         .toList();
   }
@@ -79,12 +79,12 @@ public final class RedisAttemptStore implements AttemptStore {
   @Override
   public void forgive(List<AttemptKey> messages) {
     String what = "Uncounting attempts at " + messages.size() + " messages";
-    redis.run(what, FORGIVE, keys(messages));
+    redis.runScript(what, DECREMENT_ATTEMPTS, redisKeys(messages));
   }
 
   @Override
   public void clear(List<AttemptKey> messages) {
     String what = "Clearing attempts at " + messages.size() + " messages";
-    redis.run(what, CLEAR, keys(messages));
+    redis.runScript(what, DELETE_ATTEMPTS, redisKeys(messages));
   }
 }

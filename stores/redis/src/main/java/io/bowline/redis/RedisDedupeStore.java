@@ -24,15 +24,15 @@ public final class RedisDedupeStore implements DedupeStore {
   /** The default lease: 1 min. */
   public static final Duration DEFAULT_LEASE = Duration.ofMinutes(1);
 
-  /** The default of {@link #remembers}: 30 days. */
+  /** The default of {@link #retention}: 30 days. */
   public static final Duration DEFAULT_REMEMBERS = Duration.ofDays(30);
 
   /**
    * The start of every script. It reads the value of a message's key: the end of its lease, or that
    * the message was processed; and a token.
    */
-  private static final String BEGIN =
-      Script.CLOCK
+  private static final String SCRIPT_PRELUDE =
+      Script.CLOCK_PRELUDE
           + """
           local kept = redis.call('GET', KEYS[1])
           local ends, token
@@ -49,7 +49,7 @@ public final class RedisDedupeStore implements DedupeStore {
    */
   private static final Script CLAIM =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE
               + """
               if ends == 'done' then return {-1} end
               if ends and tonumber(ends) > now then
@@ -71,9 +71,9 @@ public final class RedisDedupeStore implements DedupeStore {
    * If that is in the future, the store remembered for longer then, and 0 stands for the unknown
    * time.
    */
-  private static final Script EARLIER =
+  private static final Script READ_LEGACY_RECORD =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE
               + """
               if not token or string.sub(token, 1, #ARGV[1]) == ARGV[1] then return {0} end
               if ends ~= 'done' then return {math.max(0, tonumber(ends) - now)} end
@@ -82,14 +82,15 @@ public final class RedisDedupeStore implements DedupeStore {
               """);
 
   private static final Script IS_PROCESSED =
-      Script.of(BEGIN + "return {ends == 'done' and 1 or 0}");
+      Script.of(SCRIPT_PRELUDE + "return {ends == 'done' and 1 or 0}");
 
-  private static final Script EXTEND =
-      Script.of(BEGIN + "if token == ARGV[1] and ends ~= 'done' then claim() end return {}");
-
-  private static final Script DONE =
+  private static final Script EXTEND_LEASE =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE + "if token == ARGV[1] and ends ~= 'done' then claim() end return {}");
+
+  private static final Script MARK_PROCESSED =
+      Script.of(
+          SCRIPT_PRELUDE
               + """
               if token == ARGV[1] or not kept then
                 redis.call('SET', KEYS[1], 'done ' .. ARGV[1], 'PX', ARGV[3])
@@ -97,27 +98,27 @@ public final class RedisDedupeStore implements DedupeStore {
               return {token == ARGV[1] and 1 or 0}
               """);
 
-  private static final Script RELEASE =
+  private static final Script RELEASE_CLAIM =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE
               + """
               if token == ARGV[1] and ends ~= 'done' then redis.call('DEL', KEYS[1]) end
               return {}
               """);
 
-  private static final long IS_DONE = -1;
+  private static final long RESULT_PROCESSED = -1;
 
   /** Marks the claim tokens of those versions of Bowline that support derived ids. */
-  private static final String TOKEN = "v2-";
+  private static final String TOKEN_PREFIX = "v2-";
 
   private final RedisAccess redis;
   private final Duration lease;
-  private final Duration remembers;
+  private final Duration retention;
 
-  private RedisDedupeStore(RedisAccess redis, Duration lease, Duration remembers) {
+  private RedisDedupeStore(RedisAccess redis, Duration lease, Duration retention) {
     this.redis = redis;
     this.lease = lease;
-    this.remembers = remembers;
+    this.retention = retention;
   }
 
   /** Creates a store, without using Redis yet. The caller closes the connection. */
@@ -133,7 +134,7 @@ public final class RedisDedupeStore implements DedupeStore {
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
   public RedisDedupeStore lease(Duration other) {
-    return new RedisDedupeStore(redis, Durations.atLeastOneMilli("lease", other), remembers);
+    return new RedisDedupeStore(redis, Durations.requireAtLeastOneMilli("lease", other), retention);
   }
 
   /**
@@ -143,7 +144,8 @@ public final class RedisDedupeStore implements DedupeStore {
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
   public RedisDedupeStore remembers(Duration other) {
-    return new RedisDedupeStore(redis, lease, Durations.atLeastOneMilli("time to remember", other));
+    return new RedisDedupeStore(
+        redis, lease, Durations.requireAtLeastOneMilli("time to remember", other));
   }
 
   @Override
@@ -153,7 +155,7 @@ public final class RedisDedupeStore implements DedupeStore {
 
   @Override
   public Duration remembers() {
-    return remembers;
+    return retention;
   }
 
   @Override
@@ -161,25 +163,26 @@ public final class RedisDedupeStore implements DedupeStore {
     return "the dedupe store in Redis";
   }
 
-  private List<Object> run(String what, Script script, Claim claim) {
+  private List<Object> runForClaim(String what, Script script, Claim claim) {
     DedupeKey message = claim.message();
-    return redis.run(
+    return redis.runScript(
         what + " " + message,
         script,
         List.of(Keys.of("dedupe", message.topic(), message.group(), message.messageId())),
         claim.token(),
         lease.toMillis(),
-        remembers.plus(lease).toMillis());
+        retention.plus(lease).toMillis());
   }
 
   @Override
   public Answer claim(DedupeKey message) {
-    Claim claim = new Claim(message, TOKEN + UUID.randomUUID() + "/" + lease.toMillis());
-    long result = DerivedId.in(message.messageId()).map(id -> earlier(message, id)).orElse(0L);
+    Claim claim = new Claim(message, TOKEN_PREFIX + UUID.randomUUID() + "/" + lease.toMillis());
+    long result =
+        DerivedId.parse(message.messageId()).map(id -> readLegacyRecord(message, id)).orElse(0L);
     if (result == 0) {
-      result = Values.number(run("Claiming", CLAIM, claim).get(0));
+      result = Values.toLong(runForClaim("Claiming", CLAIM, claim).get(0));
     }
-    if (result == IS_DONE) {
+    if (result == RESULT_PROCESSED) {
       return new Answer.Done();
     }
     return result == 0 ? new Answer.Mine(claim) : new Answer.Busy(Duration.ofMillis(result));
@@ -188,16 +191,19 @@ public final class RedisDedupeStore implements DedupeStore {
   /**
    * What an earlier version recorded for a message with a derived id, as {@link #CLAIM} says it.
    */
-  private long earlier(DedupeKey message, DerivedId id) {
+  private long readLegacyRecord(DedupeKey message, DerivedId id) {
     DedupeKey base = new DedupeKey(message.topic(), message.group(), id.base());
-    List<Object> found = run("Looking up", EARLIER, new Claim(base, TOKEN));
-    long result = Values.number(found.get(0));
-    return result == IS_DONE && id.isNewerThan(Values.number(found.get(1))) ? 0 : result;
+    List<Object> found =
+        runForClaim("Looking up", READ_LEGACY_RECORD, new Claim(base, TOKEN_PREFIX));
+    long result = Values.toLong(found.get(0));
+    return result == RESULT_PROCESSED && id.isNewerThan(Values.toLong(found.get(1))) ? 0 : result;
   }
 
   /** Whether a message is still remembered as processed. Changes nothing. */
   public boolean isDone(DedupeKey message) {
-    return Values.number(run("Looking up", IS_PROCESSED, new Claim(message, TOKEN)).get(0)) == 1;
+    return Values.toLong(
+            runForClaim("Looking up", IS_PROCESSED, new Claim(message, TOKEN_PREFIX)).get(0))
+        == 1;
   }
 
   @Override
@@ -205,7 +211,7 @@ public final class RedisDedupeStore implements DedupeStore {
     RedisStoreException first = null;
     for (Claim claim : claims) { // the claims may be in different slots of a cluster
       try {
-        run("Extending", EXTEND, claim);
+        runForClaim("Extending", EXTEND_LEASE, claim);
       } catch (RedisStoreException failure) {
         if (!redis.isSharded()) {
           throw failure;
@@ -220,11 +226,11 @@ public final class RedisDedupeStore implements DedupeStore {
 
   @Override
   public boolean done(Claim claim) {
-    return Values.number(run("Recording as processed", DONE, claim).get(0)) == 1;
+    return Values.toLong(runForClaim("Recording as processed", MARK_PROCESSED, claim).get(0)) == 1;
   }
 
   @Override
   public void release(Claim claim) {
-    run("Releasing", RELEASE, claim);
+    runForClaim("Releasing", RELEASE_CLAIM, claim);
   }
 }

@@ -34,27 +34,28 @@ import java.util.stream.Stream;
 @SuppressWarnings("exports") // placements are for Bowline's own modules
 public final class RedisGapStore implements GapStore, PlacementStore.Source {
   /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
-  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CLOSED;
+  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
 
   /**
    * The score of a chain with missing numbers, which is above every age. Open chains are found by
    * this score, and earlier versions, which remove the lowest scores, keep them too.
    */
-  private static final long OPEN = 1L << 52;
+  private static final long OPEN_CHAIN_SCORE = 1L << 52;
 
-  private static final long NO_LONGER_OURS = 0;
+  private static final long RESULT_CLAIM_LOST = 0;
 
   /** Adds a lane to the set of its group's lanes. KEYS: that set. ARGV: lane. */
-  private static final Script LIST = Script.of("return {redis.call('SADD', KEYS[1], ARGV[1])}");
+  private static final Script REGISTER_LANE =
+      Script.of("return {redis.call('SADD', KEYS[1], ARGV[1])}");
 
   /** Returns the lanes of a group. KEYS: the set of its lanes. */
-  private static final Script LISTED = Script.of("return redis.call('SMEMBERS', KEYS[1])");
+  private static final Script READ_LANES = Script.of("return redis.call('SMEMBERS', KEYS[1])");
 
   /**
    * Claims a lane. KEYS: lane, chains by age, chains. ARGV: owner, lowest score, further chains.
    * Returns the claim's number and the states, the oldest first.
    */
-  private static final Script CLAIM =
+  private static final Script CLAIM_LANE =
       Script.of(
           """
           local number = redis.call('HINCRBY', KEYS[1], 'claim', 1)
@@ -69,7 +70,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
           """);
 
   /** Returns the states of a lane's chains, the oldest first. KEYS: lane, chains by age, chains. */
-  private static final Script BY_AGE =
+  private static final Script READ_CHAINS_BY_AGE =
       Script.of(
           """
           local found = {}
@@ -82,7 +83,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   /**
    * Returns the state of one chain, if it has one. KEYS: lane, chains by age, chains. ARGV: chain.
    */
-  private static final Script FIND =
+  private static final Script FIND_CHAIN =
       Script.of("return {redis.call('HGET', KEYS[3], ARGV[1]) or nil}");
 
   /**
@@ -90,7 +91,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
    * number and owner of the claim, score of an open chain, number of chains to remove, those
    * chains, then the open chains. An earlier version may have saved these with a lower score.
    */
-  private static final Script TRIM =
+  private static final Script TRIM_CHAINS =
       Script.of(
           """
           local kept = redis.call('HMGET', KEYS[1], 'claim', 'owner')
@@ -105,14 +106,14 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
           """);
 
   /** Returns the states of all chains of a lane. KEYS: lane, chains by age, chains. */
-  private static final Script READ = Script.of("return redis.call('HVALS', KEYS[3])");
+  private static final Script READ_CHAINS = Script.of("return redis.call('HVALS', KEYS[3])");
 
   /**
    * Saves chains if the claim is current. KEYS: lane, chains by age, chains. ARGV: number and owner
    * of the claim, number of the save, then each chain with its state and its score, which is 0 for
    * its age. A save with a lower number than the last one was delayed, and does nothing.
    */
-  private static final Script SAVE =
+  private static final Script SAVE_CHAINS =
       Script.of(
           """
           local kept = redis.call('HMGET', KEYS[1], 'claim', 'owner', 'turn')
@@ -132,9 +133,9 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   /**
    * Distinguishes this store from others, whose claims may get the same numbers after a failover.
    */
-  private final String owner = UUID.randomUUID().toString();
+  private final String ownerId = UUID.randomUUID().toString();
 
-  private final AtomicLong turns = new AtomicLong();
+  private final AtomicLong saveCounter = new AtomicLong();
 
   private RedisGapStore(RedisAccess redis) {
     this.redis = redis;
@@ -147,57 +148,66 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
 
   @Override
   public Claim claim(GroupLane lane) {
-    Claim all = listLaneAndClaim(lane, 0, List.of());
+    Claim all = registerLaneAndClaim(lane, 0, List.of());
     return new Claim(lane, all.number(), deleteOldChains(all, all.chains()));
   }
 
   @Override
   public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
-    return listLaneAndClaim(
-        lane, OPEN, wanted.stream().map(chain -> field(chain.source(), chain.epoch())).toList());
+    return registerLaneAndClaim(
+        lane,
+        OPEN_CHAIN_SCORE,
+        wanted.stream().map(chain -> chainField(chain.source(), chain.epoch())).toList());
   }
 
-  private Claim listLaneAndClaim(GroupLane lane, long lowestScore, List<String> wanted) {
+  private Claim registerLaneAndClaim(GroupLane lane, long lowestScore, List<String> wanted) {
     String what = "Claiming " + lane;
-    redis.run(what, LIST, List.of(lanesKey(lane.topic(), lane.group())), lane.lane());
-    List<Object> values = new ArrayList<>(List.of(owner, lowestScore));
+    redis.runScript(
+        what, REGISTER_LANE, List.of(lanesKey(lane.topic(), lane.group())), lane.lane());
+    List<Object> values = new ArrayList<>(List.of(ownerId, lowestScore));
     values.addAll(wanted);
-    List<Object> found = redis.run(what, CLAIM, keys(lane), values.toArray());
+    List<Object> found = redis.runScript(what, CLAIM_LANE, redisKeysOfLane(lane), values.toArray());
     List<ChainState> chains = decodeChains(found.subList(1, found.size()));
     return new Claim(lane, (Long) found.get(0), chains.stream().distinct().toList());
   }
 
   @Override
   public Optional<ChainState> find(Gap.Chain chain) {
-    List<String> keys = keys(new GroupLane(chain.topic(), chain.group(), chain.lane()));
-    String field = field(chain.source(), chain.epoch());
-    return decodeChains(redis.run("Reading " + chain, FIND, keys, field)).stream().findFirst();
+    List<String> keys = redisKeysOfLane(new GroupLane(chain.topic(), chain.group(), chain.lane()));
+    String field = chainField(chain.source(), chain.epoch());
+    return decodeChains(redis.runScript("Reading " + chain, FIND_CHAIN, keys, field)).stream()
+        .findFirst();
   }
 
   @Override
   public void trim(Claim claim) {
     GroupLane lane = claim.lane();
     var unused =
-        deleteOldChains(claim, decodeChains(redis.run("Reading " + lane, BY_AGE, keys(lane))));
+        deleteOldChains(
+            claim,
+            decodeChains(
+                redis.runScript("Reading " + lane, READ_CHAINS_BY_AGE, redisKeysOfLane(lane))));
   }
 
   /** Removes the old ones of a lane's chains, and returns the others. */
   private List<ChainState> deleteOldChains(Claim claim, List<ChainState> oldestFirst) {
     List<ChainState> newestFirst = new ArrayList<>(oldestFirst);
     Collections.reverse(newestFirst);
-    Set<ChainState> surplus = ChainRetention.surplus(newestFirst);
-    List<ChainState> open = oldestFirst.stream().filter(ChainRetention::isOpen).toList();
+    Set<ChainState> surplus = ChainRetention.chainsToRemove(newestFirst);
+    List<ChainState> open = oldestFirst.stream().filter(ChainRetention::hasMissingNumbers).toList();
     if (!surplus.isEmpty() || !open.isEmpty()) {
-      List<Object> values = new ArrayList<>(List.of(claim.number(), owner, OPEN, surplus.size()));
+      List<Object> values =
+          new ArrayList<>(List.of(claim.number(), ownerId, OPEN_CHAIN_SCORE, surplus.size()));
       Stream.concat(surplus.stream(), open.stream())
-          .forEach(chain -> values.add(field(chain.source(), chain.epoch())));
+          .forEach(chain -> values.add(chainField(chain.source(), chain.epoch())));
       GroupLane lane = claim.lane();
-      redis.run("Removing old chains of " + lane, TRIM, keys(lane), values.toArray());
+      redis.runScript(
+          "Removing old chains of " + lane, TRIM_CHAINS, redisKeysOfLane(lane), values.toArray());
     }
     return oldestFirst.stream().filter(chain -> !surplus.contains(chain)).toList();
   }
 
-  private static String field(String source, long epoch) {
+  private static String chainField(String source, long epoch) {
     return Long.toHexString(epoch) + "/" + source;
   }
 
@@ -209,37 +219,39 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
     return Keys.of("gap-lanes", topic, group);
   }
 
-  private static List<String> keys(GroupLane lane) {
+  private static List<String> redisKeysOfLane(GroupLane lane) {
     String key = Keys.of("gap", lane.topic(), lane.group(), lane.lane());
     return List.of(key, key + ":age", key + ":chains");
   }
 
   @Override
   public boolean save(Claim claim, List<ChainState> changed) {
-    return save(claim, changed, turns.incrementAndGet());
+    return save(claim, changed, saveCounter.incrementAndGet());
   }
 
   /** Saves chains under a save number, and does nothing if a later save came first. */
-  boolean save(Claim claim, List<ChainState> changed, long turn) {
-    List<Object> values = new ArrayList<>(List.of(claim.number(), owner, turn));
+  boolean save(Claim claim, List<ChainState> changed, long saveNumber) {
+    List<Object> values = new ArrayList<>(List.of(claim.number(), ownerId, saveNumber));
     for (ChainState chain : changed) {
-      values.add(field(chain.source(), chain.epoch()));
+      values.add(chainField(chain.source(), chain.epoch()));
       values.add(ChainStateCodec.write(chain));
-      values.add(ChainRetention.isOpen(chain) ? OPEN : 0);
+      values.add(ChainRetention.hasMissingNumbers(chain) ? OPEN_CHAIN_SCORE : 0);
     }
     GroupLane lane = claim.lane();
-    List<Object> saved = redis.run("Saving " + lane, SAVE, keys(lane), values.toArray());
-    return (Long) saved.get(0) != NO_LONGER_OURS;
+    List<Object> saved =
+        redis.runScript("Saving " + lane, SAVE_CHAINS, redisKeysOfLane(lane), values.toArray());
+    return (Long) saved.get(0) != RESULT_CLAIM_LOST;
   }
 
   @Override
   public Map<Integer, List<ChainState>> read(String topic, String group) {
     String what = "Reading what group " + group + " has completed of " + topic;
     Map<Integer, List<ChainState>> lanes = new HashMap<>();
-    for (Object listed : redis.run(what, LISTED, List.of(lanesKey(topic, group)))) {
+    for (Object listed : redis.runScript(what, READ_LANES, List.of(lanesKey(topic, group)))) {
       int lane = Integer.parseInt(new String((byte[]) listed, UTF_8));
       GroupLane place = new GroupLane(topic, group, lane);
-      List<ChainState> chains = decodeChains(redis.run(what, READ, keys(place)));
+      List<ChainState> chains =
+          decodeChains(redis.runScript(what, READ_CHAINS, redisKeysOfLane(place)));
       if (!chains.isEmpty()) {
         lanes.put(lane, chains);
       }

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class RedisIdBlocks implements IdBlocks {
   /** Lua counts exactly up to 2^53: in microseconds, until the year 2305. */
-  private static final Script RESERVE =
+  private static final Script RESERVE_BLOCK =
       Script.of(
           """
           local time = redis.call('TIME')
@@ -35,12 +35,12 @@ public final class RedisIdBlocks implements IdBlocks {
           """);
 
   private final RedisAccess redis;
-  private final String key;
-  private final AtomicLong seen = new AtomicLong(-1);
+  private final String counterKey;
+  private final AtomicLong highestReserved = new AtomicLong(-1);
 
-  private RedisIdBlocks(RedisAccess redis, String key) {
+  private RedisIdBlocks(RedisAccess redis, String counterKey) {
     this.redis = redis;
-    this.key = key;
+    this.counterKey = counterKey;
   }
 
   /**
@@ -49,15 +49,20 @@ public final class RedisIdBlocks implements IdBlocks {
    * @throws IllegalArgumentException if the name is blank
    */
   public static RedisIdBlocks in(RedisAccess redis, String name) {
-    return new RedisIdBlocks(redis, "bowline:ids:" + Names.required("counter name", name));
+    return new RedisIdBlocks(redis, "bowline:ids:" + Names.requireNonBlank("counter name", name));
   }
 
   @Override
   public IdBlock reserve(int most) {
     List<Object> result =
-        redis.run("Reserving numbers for ids", RESERVE, List.of(key), most, seen.get());
-    long last = Values.number(result.get(0));
-    seen.accumulateAndGet(last, Math::max);
+        redis.runScript(
+            "Reserving numbers for ids",
+            RESERVE_BLOCK,
+            List.of(counterKey),
+            most,
+            highestReserved.get());
+    long last = Values.toLong(result.get(0));
+    highestReserved.accumulateAndGet(last, Math::max);
     return new IdBlock(last - most + 1, most);
   }
 }

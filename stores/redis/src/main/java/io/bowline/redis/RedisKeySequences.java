@@ -25,7 +25,7 @@ public final class RedisKeySequences implements KeySequences {
    * Returns the next number of each key. KEYS: the topics. ARGV: for each number the index of its
    * topic, and the key.
    */
-  private static final Script NEXT =
+  private static final Script ASSIGN_NUMBERS =
       Script.of(
           """
           local numbers = {}
@@ -59,7 +59,7 @@ public final class RedisKeySequences implements KeySequences {
     if (keys.isEmpty()) {
       return List.of();
     }
-    String slot = Keys.of("sequence", Names.required("source", source));
+    String slot = Keys.of("sequence", Names.requireNonBlank("source", source));
     Map<String, Integer> topics = new LinkedHashMap<>();
     List<Object> values = new ArrayList<>(2 * keys.size());
     for (SequenceKey key : keys) {
@@ -69,8 +69,10 @@ public final class RedisKeySequences implements KeySequences {
       values.add(key.key());
     }
     String what = "Assigning numbers to " + keys.size() + " keys of source " + source;
-    return redis.run(what, NEXT, List.copyOf(topics.keySet()), values.toArray()).stream()
-        .map(Values::number)
+    return redis
+        .runScript(what, ASSIGN_NUMBERS, List.copyOf(topics.keySet()), values.toArray())
+        .stream()
+        .map(Values::toLong)
         .toList();
   }
 }

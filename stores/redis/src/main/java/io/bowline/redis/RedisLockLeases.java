@@ -30,8 +30,8 @@ public final class RedisLockLeases implements LockLeases {
    * The start of the scripts that acquire and renew a lock. ARGV: owner, length of the lease, and
    * how long the hash is kept; both in milliseconds.
    */
-  private static final String BEGIN =
-      Script.CLOCK
+  private static final String SCRIPT_PRELUDE =
+      Script.CLOCK_PRELUDE
           + """
           local micros = tonumber(time[1]) * 1000000 + tonumber(time[2])
           local owner = redis.call('HGET', KEYS[1], 'owner')
@@ -43,9 +43,9 @@ public final class RedisLockLeases implements LockLeases {
           end
           """;
 
-  private static final Script TAKE =
+  private static final Script ACQUIRE_LOCK =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE
               + """
               local free = tonumber(redis.call('HGET', KEYS[1], 'free') or '0')
               if free > now and owner ~= ARGV[1] then
@@ -61,9 +61,9 @@ public final class RedisLockLeases implements LockLeases {
               return {token}
               """);
 
-  private static final Script RENEW =
+  private static final Script RENEW_LEASE =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE
               + """
               if owner ~= ARGV[1] then
                 return {0}
@@ -72,7 +72,7 @@ public final class RedisLockLeases implements LockLeases {
               return {1}
               """);
 
-  private static final Script GIVE_BACK =
+  private static final Script RELEASE_LOCK =
       Script.of(
           """
           if redis.call('HGET', KEYS[1], 'owner') == ARGV[1] then
@@ -96,44 +96,48 @@ public final class RedisLockLeases implements LockLeases {
    * @throws IllegalArgumentException if the realm is blank
    */
   public static RedisLockLeases in(RedisAccess redis, String realm) {
-    return new RedisLockLeases(redis, Names.required("realm of locks", realm));
+    return new RedisLockLeases(redis, Names.requireNonBlank("realm of locks", realm));
   }
 
   /** Each name has its own slot, so that locks spread over a cluster. */
-  private List<String> key(String name) {
+  private List<String> redisKeysOfLock(String name) {
     return List.of(Keys.of("lock", realm, name));
   }
 
   @Override
   public Optional<LockLease> take(String name, String owner, Duration length) {
     List<Object> result =
-        redis.run(
+        redis.runScript(
             "Taking the lock of " + name,
-            TAKE,
-            key(name),
+            ACQUIRE_LOCK,
+            redisKeysOfLock(name),
             owner,
             length.toMillis(),
             KEPT.toMillis());
     return result.isEmpty()
         ? Optional.empty()
-        : Optional.of(new LockLease(name, owner, Values.number(result.get(0))));
+        : Optional.of(new LockLease(name, owner, Values.toLong(result.get(0))));
   }
 
   @Override
   public boolean renew(LockLease lease, Duration length) {
     List<Object> result =
-        redis.run(
+        redis.runScript(
             "Renewing the lock of " + lease.name(),
-            RENEW,
-            key(lease.name()),
+            RENEW_LEASE,
+            redisKeysOfLock(lease.name()),
             lease.owner(),
             length.toMillis(),
             KEPT.toMillis());
-    return Values.number(result.get(0)) == 1;
+    return Values.toLong(result.get(0)) == 1;
   }
 
   @Override
   public void giveBack(LockLease lease) {
-    redis.run("Releasing the lock of " + lease.name(), GIVE_BACK, key(lease.name()), lease.owner());
+    redis.runScript(
+        "Releasing the lock of " + lease.name(),
+        RELEASE_LOCK,
+        redisKeysOfLock(lease.name()),
+        lease.owner());
   }
 }

@@ -10,19 +10,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The placements of groups, as the fields of one hash. Thread-safe. */
 final class RedisPlacements implements PlacementStore {
-  private static final List<String> HASH = List.of(Keys.of("gap-placements", "all"));
+  private static final List<String> HASH_KEY = List.of(Keys.of("gap-placements", "all"));
 
-  private static final Script ALL = Script.of("return redis.call('HVALS', KEYS[1])");
+  private static final Script READ_ALL = Script.of("return redis.call('HVALS', KEYS[1])");
 
   /** Returns the placement in one field of the hash, if there is one. ARGV: field. */
-  private static final Script READ =
+  private static final Script READ_ONE =
       Script.of("return {redis.call('HGET', KEYS[1], ARGV[1]) or nil}");
 
   /**
    * Replaces a placement if it has the expected value. ARGV: field, expected value or nothing, next
    * value.
    */
-  private static final Script REPLACE =
+  private static final Script COMPARE_AND_SET =
       Script.of(
           """
           if (redis.call('HGET', KEYS[1], ARGV[1]) or '') ~= ARGV[2] then return {0} end
@@ -38,39 +38,41 @@ final class RedisPlacements implements PlacementStore {
 
   @Override
   public List<Placement> read(Placement.Owner owner) {
-    return decoded(stored(owner));
+    return decodePlacements(readEncoded(owner));
   }
 
-  private List<Object> stored(Placement.Owner owner) {
-    return redis.run("Reading the broker of " + owner, READ, HASH, field(owner));
+  private List<Object> readEncoded(Placement.Owner owner) {
+    return redis.runScript(
+        "Reading the broker of " + owner, READ_ONE, HASH_KEY, hashFieldOf(owner));
   }
 
   @Override
-  public List<Placement> all() {
-    return decoded(redis.run("Reading the brokers of all topics", ALL, HASH));
+  public List<Placement> readAll() {
+    return decodePlacements(
+        redis.runScript("Reading the brokers of all topics", READ_ALL, HASH_KEY));
   }
 
   /** Compares the stored bytes, which may have fields of a later version. */
   @Override
   public boolean replace(@Nullable Placement expected, Placement next) {
-    List<Object> found = stored(next.owner());
-    if (!decoded(found).equals(Stream.ofNullable(expected).toList())) {
+    List<Object> found = readEncoded(next.owner());
+    if (!decodePlacements(found).equals(Stream.ofNullable(expected).toList())) {
       return false;
     }
     Object[] values = {
-      field(next.owner()), found.isEmpty() ? "" : found.get(0), PlacementCodec.write(next)
+      hashFieldOf(next.owner()), found.isEmpty() ? "" : found.get(0), PlacementCodec.write(next)
     };
     return redis
-        .run("Recording the broker of " + next.owner(), REPLACE, HASH, values)
+        .runScript("Recording the broker of " + next.owner(), COMPARE_AND_SET, HASH_KEY, values)
         .get(0)
         .equals(1L);
   }
 
-  private static String field(Placement.Owner group) {
+  private static String hashFieldOf(Placement.Owner group) {
     return Keys.of("group", group.topic().orElseThrow(), group.name());
   }
 
-  private static List<Placement> decoded(List<Object> values) {
+  private static List<Placement> decodePlacements(List<Object> values) {
     return values.stream().map(value -> PlacementCodec.read((byte[]) value)).toList();
   }
 }

@@ -24,8 +24,8 @@ public final class RedisWorkerLeases implements WorkerLeases {
    * The common beginning of the three scripts: reads the time, and whether the Redis process has
    * changed.
    */
-  private static final String BEGIN =
-      Script.CLOCK
+  private static final String SCRIPT_PRELUDE =
+      Script.CLOCK_PRELUDE
           + """
           local run = string.match(redis.call('INFO', 'server'), 'run_id:(%w+)')
           local known = redis.call('HGET', KEYS[1], 'run')
@@ -50,9 +50,9 @@ public final class RedisWorkerLeases implements WorkerLeases {
           end
           """;
 
-  private static final Script TAKE =
+  private static final Script ACQUIRE_WORKER_ID =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE
               + """
               local closed = tonumber(redis.call('HGET', KEYS[1], 'closed') or '0')
               if closed > now then
@@ -74,9 +74,9 @@ public final class RedisWorkerLeases implements WorkerLeases {
               return {-1}
               """);
 
-  private static final Script RENEW =
+  private static final Script RENEW_LEASE =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE
               + """
               local free, used, owner = row(ARGV[4])
               if not isOwner(owner) then
@@ -86,9 +86,9 @@ public final class RedisWorkerLeases implements WorkerLeases {
               return {1}
               """);
 
-  private static final Script GIVE_BACK =
+  private static final Script RELEASE_LEASE =
       Script.of(
-          BEGIN
+          SCRIPT_PRELUDE
               + """
               local free, used, owner = row(ARGV[4])
               if isOwner(owner) then
@@ -97,17 +97,17 @@ public final class RedisWorkerLeases implements WorkerLeases {
               return {1}
               """);
 
-  private static final long NONE_FREE = -1;
-  private static final long CLOSED = -2;
+  private static final long RESULT_NONE_FREE = -1;
+  private static final long RESULT_BLOCKED_AFTER_RESTART = -2;
 
   private final RedisAccess redis;
   private final String name;
-  private final String key;
+  private final String hashKey;
 
   private RedisWorkerLeases(RedisAccess redis, String name) {
     this.redis = redis;
     this.name = name;
-    this.key = "bowline:workers:" + name;
+    this.hashKey = "bowline:workers:" + name;
   }
 
   /**
@@ -117,10 +117,10 @@ public final class RedisWorkerLeases implements WorkerLeases {
    * @throws IllegalArgumentException if the name is blank
    */
   public static RedisWorkerLeases in(RedisAccess redis, String name) {
-    return new RedisWorkerLeases(redis, Names.required("name of worker leases", name));
+    return new RedisWorkerLeases(redis, Names.requireNonBlank("name of worker leases", name));
   }
 
-  private static long silence(LeaseTerms terms) {
+  private static long leaseAndCoolDownMillis(LeaseTerms terms) {
     return terms.length().plus(terms.coolDown()).toMillis();
   }
 
@@ -135,27 +135,27 @@ public final class RedisWorkerLeases implements WorkerLeases {
   public Optional<WorkerLease> take(WorkerRange range, String owner, LeaseTerms terms) {
     int count = range.last() - range.first() + 1;
     List<Object> result =
-        redis.run(
+        redis.runScript(
             "Taking a worker id of " + name,
-            TAKE,
-            List.of(key),
-            silence(terms),
+            ACQUIRE_WORKER_ID,
+            List.of(hashKey),
+            leaseAndCoolDownMillis(terms),
             owner,
             terms.from(),
             terms.upTo(),
             range.first(),
             count,
             ThreadLocalRandom.current().nextInt(count));
-    long worker = Values.number(result.get(0));
-    if (worker == CLOSED) {
+    long worker = Values.toLong(result.get(0));
+    if (worker == RESULT_BLOCKED_AFTER_RESTART) {
       throw new IllegalStateException(
           "Redis was restarted or failed over, and may have lost leases of worker ids of "
               + name
               + ": none is assigned for the next "
-              + Values.number(result.get(1))
+              + Values.toLong(result.get(1))
               + " ms, until they have expired");
     }
-    return worker == NONE_FREE
+    return worker == RESULT_NONE_FREE
         ? Optional.empty()
         : Optional.of(new WorkerLease((int) worker, owner));
   }
@@ -163,24 +163,24 @@ public final class RedisWorkerLeases implements WorkerLeases {
   @Override
   public boolean renew(WorkerLease lease, LeaseTerms terms) {
     List<Object> result =
-        redis.run(
+        redis.runScript(
             "Renewing worker id " + lease.worker() + " of " + name,
-            RENEW,
-            List.of(key),
-            silence(terms),
+            RENEW_LEASE,
+            List.of(hashKey),
+            leaseAndCoolDownMillis(terms),
             lease.owner(),
             terms.upTo(),
             lease.worker());
-    return Values.number(result.get(0)) == 1;
+    return Values.toLong(result.get(0)) == 1;
   }
 
   @Override
   public void giveBack(WorkerLease lease, LeaseTerms terms) {
-    redis.run(
+    redis.runScript(
         "Releasing worker id " + lease.worker() + " of " + name,
-        GIVE_BACK,
-        List.of(key),
-        silence(terms),
+        RELEASE_LEASE,
+        List.of(hashKey),
+        leaseAndCoolDownMillis(terms),
         lease.owner(),
         terms.upTo(),
         lease.worker(),

@@ -19,7 +19,7 @@ record Script(String text, String digest) {
    * milliseconds, and finds leases that were taken before the clock was set back, because they end
    * later than their length from now. The length is false or nil if commit 8379868 wrote the lease.
    */
-  static final String CLOCK =
+  static final String CLOCK_PRELUDE =
       """
       local time = redis.call('TIME')
       local now = tonumber(time[1]) * 1000 + math.floor(tonumber(time[2]) / 1000)

@@ -24,12 +24,12 @@ import org.slf4j.LoggerFactory;
  */
 final class SentinelWatch {
   private static final Logger log = LoggerFactory.getLogger(RedisAccess.class);
-  private static final String CHANNEL = "+switch-master";
+  private static final String FAILOVER_CHANNEL = "+switch-master";
 
   /** How often a subscription is tested while Redis is in use: every 5 s. */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
-  private final AtomicLong changes = new AtomicLong();
+  private final AtomicLong primaryChangeCount = new AtomicLong();
   private final List<Listener> listeners;
 
   /** Creates a watch that never reports a failover, for a Redis without known sentinels. */
@@ -46,9 +46,9 @@ final class SentinelWatch {
   }
 
   /** A number that rises whenever the primary may have changed. Does not wait. */
-  long changes() {
+  long pollPrimaryChangeCount() {
     listeners.forEach(Listener::checkIfDue);
-    return changes.get();
+    return primaryChangeCount.get();
   }
 
   void close() {
@@ -59,21 +59,21 @@ final class SentinelWatch {
   private final class Listener extends RedisPubSubAdapter<String, String> {
     private final RedisClient client;
     private final RedisURI sentinel;
-    private final String name;
+    private final String primaryName;
     private @Nullable CompletableFuture<StatefulRedisPubSubConnection<String, String>> connection;
-    private long checkAt = System.nanoTime();
-    private boolean checking;
-    private boolean failing;
+    private long nextCheckNanos = System.nanoTime();
+    private boolean checkInProgress;
+    private boolean lastCheckFailed;
     private boolean closed;
 
-    Listener(RedisClient client, RedisURI sentinel, String name) {
+    Listener(RedisClient client, RedisURI sentinel, String primaryName) {
       this.client = client;
       this.sentinel = sentinel;
-      this.name = name;
+      this.primaryName = primaryName;
     }
 
     synchronized void checkIfDue() {
-      if (closed || checking || System.nanoTime() - checkAt < 0) {
+      if (closed || checkInProgress || System.nanoTime() - nextCheckNanos < 0) {
         return;
       }
       CompletableFuture<?> answer;
@@ -83,35 +83,35 @@ final class SentinelWatch {
       } else {
         answer = connection.thenCompose(open -> open.async().ping());
       }
-      checking = true;
+      checkInProgress = true;
       var unused =
           answer
               .orTimeout(RedisAccess.ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS)
-              .whenComplete((ignored, failure) -> checked(failure));
+              .whenComplete((ignored, failure) -> onCheckCompleted(failure));
     }
 
     private RedisFuture<Void> subscribe(StatefulRedisPubSubConnection<String, String> open) {
       open.addListener(this);
-      return open.async().subscribe(CHANNEL);
+      return open.async().subscribe(FAILOVER_CHANNEL);
     }
 
-    private synchronized void checked(@Nullable Throwable failure) {
+    private synchronized void onCheckCompleted(@Nullable Throwable failure) {
       if (failure != null) {
-        if (!failing && !closed) {
+        if (!lastCheckFailed && !closed) {
           log.warn(
               "Cannot subscribe to {} at the Redis sentinel {}:{}: {}. Unless another sentinel"
                   + " announces a failover, writes to the old primary are lost. Check that it runs,"
                   + " and permits SUBSCRIBE and PING",
-              CHANNEL,
+              FAILOVER_CHANNEL,
               sentinel.getHost(),
               sentinel.getPort(),
               failure.toString());
         }
         var unused = disconnect();
       }
-      failing = failure != null;
-      checking = false;
-      checkAt = System.nanoTime() + CHECK_INTERVAL.toNanos();
+      lastCheckFailed = failure != null;
+      checkInProgress = false;
+      nextCheckNanos = System.nanoTime() + CHECK_INTERVAL.toNanos();
     }
 
     /**
@@ -120,14 +120,14 @@ final class SentinelWatch {
      */
     @Override
     public void subscribed(String channel, long count) {
-      changes.incrementAndGet();
+      primaryChangeCount.incrementAndGet();
     }
 
     @Override
     public void message(String channel, String message) {
-      if (message.startsWith(name + " ")) {
+      if (message.startsWith(primaryName + " ")) {
         log.info("A Redis sentinel announces a failover: {}", message);
-        changes.incrementAndGet();
+        primaryChangeCount.incrementAndGet();
       }
     }
 

@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 final class SinglePrimary implements Deployment {
   private static final Logger log = LoggerFactory.getLogger(RedisAccess.class);
 
-  private final DurabilityWarnings durability = new DurabilityWarnings();
-  private final CurrentLink<StatefulRedisConnection<String, byte[]>> current =
+  private final DurabilityWarnings durabilityWarnings = new DurabilityWarnings();
+  private final CurrentLink<StatefulRedisConnection<String, byte[]>> currentLink =
       new CurrentLink<>(this::connect);
   private final Supplier<StatefulRedisConnection<String, byte[]>> connector;
   private final SentinelWatch sentinels;
@@ -26,9 +26,9 @@ final class SinglePrimary implements Deployment {
    * How many changes of the primary the sentinels had reported before the current connection asked
    * them for the primary.
    */
-  private volatile long knownChanges;
+  private volatile long changeCountAtConnect;
 
-  private long mayLeaveAt = System.nanoTime();
+  private long earliestReconnectNanos = System.nanoTime();
 
   SinglePrimary(
       Supplier<StatefulRedisConnection<String, byte[]>> connector, SentinelWatch sentinels) {
@@ -37,16 +37,16 @@ final class SinglePrimary implements Deployment {
   }
 
   private Link<StatefulRedisConnection<String, byte[]>> connect() {
-    long changes = sentinels.changes();
+    long changes = sentinels.pollPrimaryChangeCount();
     StatefulRedisConnection<String, byte[]> connection = connector.get();
-    knownChanges = changes;
-    durability.check(info(connection));
+    changeCountAtConnect = changes;
+    durabilityWarnings.logNewRisks(readInfo(connection));
     return new Link<>(connection, connection.async());
   }
 
-  private static String info(StatefulRedisConnection<String, byte[]> connection) {
+  private static String readInfo(StatefulRedisConnection<String, byte[]> connection) {
     try {
-      return Link.answer(connection.async().info());
+      return Link.awaitAnswer(connection.async().info());
     } catch (RuntimeException | TimeoutException forbidden) {
       log.debug("Redis does not answer INFO", forbidden);
       return "";
@@ -55,33 +55,33 @@ final class SinglePrimary implements Deployment {
 
   @Override
   public List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException {
-    try (Link<StatefulRedisConnection<String, byte[]>> link = current.acquire()) {
+    try (Link<StatefulRedisConnection<String, byte[]>> link = currentLink.acquire()) {
       try {
-        if (isUsable(link)) {
-          return runOn(link, script, keys, values);
+        if (keepIfUsable(link)) {
+          return runDiscardingIfSilent(link, script, keys, values);
         }
       } catch (RedisCommandExecutionException refused) {
         // The wrong server has written nothing, so the command can be repeated.
-        if (!isWrongServer(refused) || !leave(link, "its server is not the primary")) {
+        if (!isWrongServer(refused) || !tryDiscardLink(link, "its server is not the primary")) {
           throw refused;
         }
       }
     }
-    try (Link<StatefulRedisConnection<String, byte[]>> next = current.acquire()) {
-      return runOn(next, script, keys, values);
+    try (Link<StatefulRedisConnection<String, byte[]>> next = currentLink.acquire()) {
+      return runDiscardingIfSilent(next, script, keys, values);
     }
   }
 
-  private boolean isUsable(Link<StatefulRedisConnection<String, byte[]>> link) {
-    if (sentinels.changes() != knownChanges) {
-      current.discard(link);
+  private boolean keepIfUsable(Link<StatefulRedisConnection<String, byte[]>> link) {
+    if (sentinels.pollPrimaryChangeCount() != changeCountAtConnect) {
+      currentLink.discard(link);
       return false;
     }
     // Lettuce waits up to 30 s between its own attempts, and a caller's client may make none.
-    return link.connection.isOpen() || !leave(link, "the connection was closed");
+    return link.connection.isOpen() || !tryDiscardLink(link, "the connection was closed");
   }
 
-  private List<Object> runOn(
+  private List<Object> runDiscardingIfSilent(
       Link<StatefulRedisConnection<String, byte[]>> link,
       Script script,
       String[] keys,
@@ -92,7 +92,7 @@ final class SinglePrimary implements Deployment {
       return link.run(script, keys, values);
     } catch (TimeoutException late) {
       if (link.isSilentSince(begun)) {
-        leave(link, "its server did not answer");
+        tryDiscardLink(link, "its server did not answer");
       }
       throw late;
     }
@@ -106,18 +106,18 @@ final class SinglePrimary implements Deployment {
   }
 
   /** Gives a connection up; false if it stays, because another was given up a moment ago. */
-  private synchronized boolean leave(
+  private synchronized boolean tryDiscardLink(
       Link<StatefulRedisConnection<String, byte[]>> old, String reason) {
-    if (!current.is(old)) {
+    if (!currentLink.isCurrent(old)) {
       return true; // another caller has discarded the connection
     }
     long now = System.nanoTime();
-    if (now - mayLeaveAt < 0) {
+    if (now - earliestReconnectNanos < 0) {
       return false;
     }
-    mayLeaveAt = now + REPLACED_APART.toNanos();
+    earliestReconnectNanos = now + MIN_RECONNECT_INTERVAL.toNanos();
     log.warn("Reconnecting to Redis, because {}", reason);
-    current.discard(old);
+    currentLink.discard(old);
     return true;
   }
 
@@ -128,7 +128,7 @@ final class SinglePrimary implements Deployment {
 
   @Override
   public void close() {
-    current.close();
+    currentLink.close();
     sentinels.close();
   }
 }

@@ -10,7 +10,7 @@ final class Values {
   private Values() {}
 
   /** Encodes arguments: bytes as they are, texts and numbers as UTF-8. */
-  static byte[][] of(Object[] arguments) {
+  static byte[][] encodeArguments(Object[] arguments) {
     byte[][] encoded = new byte[arguments.length][];
     Arrays.setAll(
         encoded,
@@ -23,7 +23,7 @@ final class Values {
    * Reads a number that a script returned, as a number or, if Lua cannot represent it exactly, as
    * text.
    */
-  static long number(Object result) {
+  static long toLong(Object result) {
     return result instanceof byte[] text
         ? Long.parseLong(new String(text, UTF_8))
         : ((Long) result).longValue();

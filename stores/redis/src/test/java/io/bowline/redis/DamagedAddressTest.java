@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
-import static io.bowline.testkit.engine.Mutations.accepted;
+import static io.bowline.testkit.engine.Mutations.tryParse;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.testkit.Seed;
@@ -14,10 +14,10 @@ class DamagedAddressTest {
   @Test
   void anAddressIsRefusedOrHasANode() {
     new Mutations(Seed.value(), 3_000)
-        .ofText(
+        .checkTextVariants(
             "redis://anna:pw@a.example:6379,b.example:6380/0?timeout=5s",
             text ->
-                accepted(() -> RedisAddress.parse(text), IllegalArgumentException.class)
+                tryParse(() -> RedisAddress.parse(text), IllegalArgumentException.class)
                     .ifPresent(nodes -> assertFalse(nodes.isEmpty())));
   }
 }

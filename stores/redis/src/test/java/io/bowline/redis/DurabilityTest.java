@@ -12,27 +12,28 @@ final class DurabilityTest {
   @Test
   void aDurableRedisCausesNoWarning() {
     String info = "# Memory\r\nmaxmemory_policy:noeviction\r\n# Persistence\r\naof_enabled:1\r\n";
-    assertEquals(List.of(), Durability.findings(info));
+    assertEquals(List.of(), Durability.findDataLossRisks(info));
   }
 
   @Test
   void evictionIsReported() {
     List<String> findings =
-        Durability.findings("maxmemory_policy:allkeys-lru\r\naof_enabled:1\r\n");
+        Durability.findDataLossRisks("maxmemory_policy:allkeys-lru\r\naof_enabled:1\r\n");
     assertEquals(1, findings.size());
     assertTrue(findings.get(0).contains("allkeys-lru"), findings::toString);
   }
 
   @Test
   void snapshotsAloneAreReported() {
-    List<String> findings = Durability.findings("maxmemory_policy:noeviction\naof_enabled:0\n");
+    List<String> findings =
+        Durability.findDataLossRisks("maxmemory_policy:noeviction\naof_enabled:0\n");
     assertEquals(1, findings.size());
     assertTrue(findings.get(0).contains("appendonly yes"), findings::toString);
   }
 
   @Test
   void missingInfoIsNotTakenForDurability() {
-    List<String> findings = Durability.findings("");
+    List<String> findings = Durability.findDataLossRisks("");
     assertEquals(2, findings.size());
     assertTrue(findings.stream().allMatch(one -> one.contains("UNVERIFIABLE")));
   }

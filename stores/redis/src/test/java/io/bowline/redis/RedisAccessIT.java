@@ -37,7 +37,7 @@ final class RedisAccessIT {
   }
 
   private List<Object> count(RedisAccess redis) {
-    return redis.run("Counting", COUNT, List.of(key));
+    return redis.runScript("Counting", COUNT, List.of(key));
   }
 
   @Test

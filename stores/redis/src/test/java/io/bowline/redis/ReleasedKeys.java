@@ -120,7 +120,7 @@ final class ReleasedKeys implements AutoCloseable {
       for (String line : text.replace(RUN, run).lines().toList()) {
         byte[][] words =
             WORD.matcher(line).results().map(ReleasedKeys::bytes).toArray(byte[][]::new);
-        access.run(line, COMMAND, List.of(new String(words[1], UTF_8)), (Object[]) words);
+        access.runScript(line, COMMAND, List.of(new String(words[1], UTF_8)), (Object[]) words);
       }
     }
   }

@@ -17,34 +17,35 @@ import org.apache.zookeeper.KeeperException.Code;
  * minutes. Thread-safe.
  */
 final class Answer implements BackgroundCallback {
-  private final String what;
-  private final Consumer<Code> unheard;
-  private final CompletableFuture<CuratorEvent> event = new CompletableFuture<>();
+  private final String operation;
+  private final Consumer<Code> lateAnswerHandler;
+  private final CompletableFuture<CuratorEvent> answerFuture = new CompletableFuture<>();
 
   /** A request that Curator sends in the background. */
   interface Question {
-    void ask(BackgroundCallback answer) throws Exception;
+    void send(BackgroundCallback answer) throws Exception;
   }
 
   /**
    * Prepares to wait for the answer to one request.
    *
-   * @param what the operation, for error messages: {@code "Taking the lock of u1"}
-   * @param unheard receives, on Curator's thread, an answer that arrives after the time limit
+   * @param operation the operation, for error messages: {@code "Taking the lock of u1"}
+   * @param lateAnswerHandler receives, on Curator's thread, an answer that arrives after the time
+   *     limit
    */
-  Answer(String what, Consumer<Code> unheard) {
-    this.what = what;
-    this.unheard = unheard;
+  Answer(String operation, Consumer<Code> lateAnswerHandler) {
+    this.operation = operation;
+    this.lateAnswerHandler = lateAnswerHandler;
   }
 
   @Override
   public void processResult(CuratorFramework client, CuratorEvent answered) {
-    if (!event.complete(answered)) {
-      unheard.accept(code(answered));
+    if (!answerFuture.complete(answered)) {
+      lateAnswerHandler.accept(resultCodeOf(answered));
     }
   }
 
-  static Code code(CuratorEvent answered) {
+  static Code resultCodeOf(CuratorEvent answered) {
     Code code = Code.get(answered.getResultCode());
     return code == null ? Code.SYSTEMERROR : code;
   }
@@ -54,38 +55,39 @@ final class Answer implements BackgroundCallback {
    *
    * @throws ZooKeeperStoreException if none arrives in time
    */
-  CuratorEvent to(Question question, Duration within) {
+  CuratorEvent sendAndAwait(Question question, Duration within) {
     try {
-      question.ask(this);
-      return event.get(within.toMillis(), TimeUnit.MILLISECONDS);
+      question.send(this);
+      return answerFuture.get(within.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException late) {
-      return orGivenUp("no answer within " + within.toMillis() + " ms, so it may have succeeded");
+      return failUnlessAnswered(
+          "no answer within " + within.toMillis() + " ms, so it may have succeeded");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return orGivenUp("interrupted while waiting for the answer");
+      return failUnlessAnswered("interrupted while waiting for the answer");
     } catch (ExecutionException e) {
-      throw new ZooKeeperStoreException(what + " in ZooKeeper failed: " + e.getCause(), e);
+      throw new ZooKeeperStoreException(operation + " in ZooKeeper failed: " + e.getCause(), e);
     } catch (Exception e) {
-      throw new ZooKeeperStoreException(what + " in ZooKeeper failed: " + e.getMessage(), e);
+      throw new ZooKeeperStoreException(operation + " in ZooKeeper failed: " + e.getMessage(), e);
     }
   }
 
   /** Gives up the wait by throwing, unless the answer has arrived at the last moment. */
-  private CuratorEvent orGivenUp(String why) {
-    ZooKeeperStoreException failure = failure(why);
-    if (event.completeExceptionally(failure)) {
+  private CuratorEvent failUnlessAnswered(String why) {
+    ZooKeeperStoreException failure = operationFailure(why);
+    if (answerFuture.completeExceptionally(failure)) {
       throw failure;
     }
-    return event.join();
+    return answerFuture.join();
   }
 
-  private ZooKeeperStoreException failure(String why) {
-    return new ZooKeeperStoreException(what + " in ZooKeeper failed: " + why, null);
+  private ZooKeeperStoreException operationFailure(String why) {
+    return new ZooKeeperStoreException(operation + " in ZooKeeper failed: " + why, null);
   }
 
   /** The exception for an unexpected answer. */
-  ZooKeeperStoreException refusal(CuratorEvent answered) {
-    Code code = code(answered);
+  ZooKeeperStoreException unexpectedAnswerError(CuratorEvent answered) {
+    Code code = resultCodeOf(answered);
     String advice =
         switch (code) {
           case CONNECTIONLOSS, OPERATIONTIMEOUT -> ", so it may have succeeded";
@@ -94,6 +96,6 @@ final class Answer implements BackgroundCallback {
           case UNIMPLEMENTED -> ": it takes a server of 3.5.3 or later";
           default -> "";
         };
-    return failure(code + advice);
+    return operationFailure(code + advice);
   }
 }

@@ -14,7 +14,7 @@ import java.util.Map;
  */
 final class LeaseExpiry {
   /** The most nodes that are remembered: 10,000. A forgotten one gets a whole lease again. */
-  private static final int MAX_NODES = 10_000;
+  private static final int MAX_TRACKED_NODES = 10_000;
 
   private final LockNodes nodes;
 
@@ -22,41 +22,41 @@ final class LeaseExpiry {
    * When the current version of each node was first seen, by path. The least recently checked node
    * comes first.
    */
-  private final Map<String, Seen> seen = new LinkedHashMap<>();
+  private final Map<String, Seen> firstSeenByPath = new LinkedHashMap<>();
 
-  private record Seen(int version, long nanos) {}
+  private record Seen(int version, long firstSeenNanos) {}
 
   LeaseExpiry(LockNodes nodes) {
     this.nodes = nodes;
   }
 
   /** Deletes the expired nodes of a name, and returns whether it has no others. */
-  boolean clear(String what, String place) {
+  boolean deleteExpiredNodes(String what, String lockPath) {
     boolean free = true;
-    for (String node : nodes.below(what, place)) {
-      free &= deleteIfExpired(what, place + "/" + node);
+    for (String node : nodes.listChildren(what, lockPath)) {
+      free &= deleteIfExpired(what, lockPath + "/" + node);
     }
     return free;
   }
 
   private boolean deleteIfExpired(String what, String path) {
     return nodes
-        .lastRenewal(what, path)
-        .filter(last -> unchangedFor(path, last.version()).compareTo(last.lease()) > 0)
+        .readLastRenewal(what, path)
+        .filter(last -> trackUnchangedTime(path, last.version()).compareTo(last.lease()) > 0)
         .map(last -> nodes.deleteUnlessRenewed(what, path, last))
         .orElse(false);
   }
 
-  private synchronized Duration unchangedFor(String path, int version) {
+  private synchronized Duration trackUnchangedTime(String path, int version) {
     long now = System.nanoTime();
-    Seen first = seen.remove(path);
+    Seen first = firstSeenByPath.remove(path);
     if (first == null || first.version != version) {
       first = new Seen(version, now);
     }
-    seen.put(path, first);
-    if (seen.size() > MAX_NODES) {
-      seen.remove(seen.keySet().iterator().next());
+    firstSeenByPath.put(path, first);
+    if (firstSeenByPath.size() > MAX_TRACKED_NODES) {
+      firstSeenByPath.remove(firstSeenByPath.keySet().iterator().next());
     }
-    return Duration.ofNanos(now - first.nanos);
+    return Duration.ofNanos(now - first.firstSeenNanos);
   }
 }

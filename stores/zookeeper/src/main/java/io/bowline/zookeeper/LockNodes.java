@@ -25,21 +25,21 @@ final class LockNodes {
   private static final Logger log = LoggerFactory.getLogger(LockNodes.class);
 
   /** The most characters of a lock's name in the data of its node, where only people read it. */
-  private static final int SHOWN = 200;
+  private static final int MAX_NAME_CHARS = 200;
 
   /**
    * Ends the name of a node whose data begins with its lease. Other nodes last for their session.
    */
-  static final String LEASED = "-leased";
+  static final String LEASED_NODE_SUFFIX = "-leased";
 
-  private static final Pattern LEASE = Pattern.compile("(\\d{1,18}) ");
-  private static final Duration WITHIN = ZooKeeperLockLeases.ANSWER_WITHIN;
+  private static final Pattern LEASE_MILLIS_PATTERN = Pattern.compile("(\\d{1,18}) ");
+  private static final Duration REQUEST_TIMEOUT = ZooKeeperLockLeases.ANSWER_WITHIN;
 
   /**
    * How often a node is created before a missing parent counts as an error: 5. The server may
    * delete each of the four containers above it just after Curator has found it.
    */
-  private static final int MAX_CREATES = 5;
+  private static final int MAX_CREATE_ATTEMPTS = 5;
 
   private final CuratorFramework client;
 
@@ -52,20 +52,21 @@ final class LockNodes {
   }
 
   /** The answer to a request about a node; empty if the node does not exist. */
-  private static Optional<CuratorEvent> ask(
+  private static Optional<CuratorEvent> sendRequest(
       String what, Answer.Question question, Duration within) {
     Answer answer = new Answer(what, unused -> {});
-    CuratorEvent event = answer.to(question, within);
-    return switch (Answer.code(event)) {
+    CuratorEvent event = answer.sendAndAwait(question, within);
+    return switch (Answer.resultCodeOf(event)) {
       case OK -> Optional.of(event);
       case NONODE -> Optional.empty();
-      default -> throw answer.refusal(event);
+      default -> throw answer.unexpectedAnswerError(event);
     };
   }
 
   /** The children of a node; empty if the node does not exist. */
-  List<String> below(String what, String place) {
-    return ask(what, to -> client.getChildren().inBackground(to).forPath(place), WITHIN)
+  List<String> listChildren(String what, String parentPath) {
+    return sendRequest(
+            what, to -> client.getChildren().inBackground(to).forPath(parentPath), REQUEST_TIMEOUT)
         .map(CuratorEvent::getChildren)
         .orElse(List.of());
   }
@@ -74,15 +75,15 @@ final class LockNodes {
    * Creates an ephemeral node. If the result is unknown, a node that was created after all would
    * lock its name for the whole session, so it is deleted.
    */
-  Stat make(String what, String path, String name, Duration lease) {
-    return make(what, path, data(name, lease), MAX_CREATES);
+  Stat createEphemeral(String what, String path, String name, Duration lease) {
+    return createWithRetries(what, path, encodeNodeData(name, lease), MAX_CREATE_ATTEMPTS);
   }
 
-  private Stat make(String what, String path, byte[] data, int attempts) {
-    Answer answer = new Answer(what, code -> removeUnlessNever(path, code));
+  private Stat createWithRetries(String what, String path, byte[] data, int attempts) {
+    Answer answer = new Answer(what, code -> deleteIfPossiblyCreated(path, code));
     Stat stat = new Stat();
     CuratorEvent event =
-        answer.to(
+        answer.sendAndAwait(
             to ->
                 client
                     .create()
@@ -91,32 +92,32 @@ final class LockNodes {
                     .withMode(CreateMode.EPHEMERAL)
                     .inBackground(to)
                     .forPath(path, data),
-            WITHIN);
-    Code code = Answer.code(event);
+            REQUEST_TIMEOUT);
+    Code code = Answer.resultCodeOf(event);
     if (code == Code.NONODE && attempts > 1) {
-      return make(what, path, data, attempts - 1);
+      return createWithRetries(what, path, data, attempts - 1);
     }
     if (code != Code.OK) {
-      removeUnlessNever(path, code);
-      throw answer.refusal(event);
+      deleteIfPossiblyCreated(path, code);
+      throw answer.unexpectedAnswerError(event);
     }
     return stat;
   }
 
   /** The lease in milliseconds, a space, and the beginning of the name. */
-  private static byte[] data(String name, Duration lease) {
-    return (lease.toMillis() + " " + name.substring(0, Math.min(name.length(), SHOWN)))
+  private static byte[] encodeNodeData(String name, Duration lease) {
+    return (lease.toMillis() + " " + name.substring(0, Math.min(name.length(), MAX_NAME_CHARS)))
         .getBytes(UTF_8);
   }
 
-  private void removeUnlessNever(String path, Code made) {
-    if (made != Code.NONODE && made != Code.NOAUTH) {
-      remove(path);
+  private void deleteIfPossiblyCreated(String path, Code createResult) {
+    if (createResult != Code.NONODE && createResult != Code.NOAUTH) {
+      deleteInBackground(path);
     }
   }
 
   /** Deletes a node without waiting, and retries until it is deleted or the session has ended. */
-  void remove(String path) {
+  void deleteInBackground(String path) {
     try {
       client.delete().guaranteed().inBackground().forPath(path);
     } catch (Exception closed) {
@@ -125,26 +126,31 @@ final class LockNodes {
   }
 
   /** Removes the node and waits for that; without a connection it throws, and removes it later. */
-  void delete(String what, String path) {
+  void deleteAndAwait(String what, String path) {
     if (!isConnected()) {
-      remove(path);
+      deleteInBackground(path);
       throw new ZooKeeperStoreException(
           what + " in ZooKeeper is delayed until there is a connection", null);
     }
-    ask(what, to -> client.delete().guaranteed().inBackground(to).forPath(path), WITHIN);
+    sendRequest(
+        what, to -> client.delete().guaranteed().inBackground(to).forPath(path), REQUEST_TIMEOUT);
   }
 
   /** Whether a node exists and was created before ours. */
   boolean isOlder(String what, String path, Stat ours) {
-    return ask(what, to -> client.checkExists().inBackground(to).forPath(path), WITHIN)
+    return sendRequest(
+            what, to -> client.checkExists().inBackground(to).forPath(path), REQUEST_TIMEOUT)
         .filter(event -> event.getStat().getCzxid() < ours.getCzxid())
         .isPresent();
   }
 
   /** Writes a node; empty if it does not exist. */
-  Optional<Stat> touch(String what, String path, String name, Duration lease, Duration within) {
-    return ask(
-            what, to -> client.setData().inBackground(to).forPath(path, data(name, lease)), within)
+  Optional<Stat> writeRenewal(
+      String what, String path, String name, Duration lease, Duration within) {
+    return sendRequest(
+            what,
+            to -> client.setData().inBackground(to).forPath(path, encodeNodeData(name, lease)),
+            within)
         .map(CuratorEvent::getStat);
   }
 
@@ -155,16 +161,16 @@ final class LockNodes {
    * Reads the last renewal of a node; empty if the node does not exist, or does not state its
    * lease.
    */
-  Optional<Renewal> lastRenewal(String what, String path) {
-    if (!path.endsWith(LEASED)) {
+  Optional<Renewal> readLastRenewal(String what, String path) {
+    if (!path.endsWith(LEASED_NODE_SUFFIX)) {
       return Optional.empty();
     }
-    return ask(what, to -> client.getData().inBackground(to).forPath(path), WITHIN)
-        .flatMap(LockNodes::renewal);
+    return sendRequest(what, to -> client.getData().inBackground(to).forPath(path), REQUEST_TIMEOUT)
+        .flatMap(LockNodes::parseRenewal);
   }
 
-  private static Optional<Renewal> renewal(CuratorEvent node) {
-    Matcher lease = LEASE.matcher(new String(node.getData(), UTF_8));
+  private static Optional<Renewal> parseRenewal(CuratorEvent node) {
+    Matcher lease = LEASE_MILLIS_PATTERN.matcher(new String(node.getData(), UTF_8));
     return lease.lookingAt()
         ? Optional.of(
             new Renewal(
@@ -176,12 +182,13 @@ final class LockNodes {
   boolean deleteUnlessRenewed(String what, String path, Renewal last) {
     Answer answer = new Answer(what, unused -> {});
     CuratorEvent event =
-        answer.to(
-            to -> client.delete().withVersion(last.version).inBackground(to).forPath(path), WITHIN);
-    return switch (Answer.code(event)) {
+        answer.sendAndAwait(
+            to -> client.delete().withVersion(last.version).inBackground(to).forPath(path),
+            REQUEST_TIMEOUT);
+    return switch (Answer.resultCodeOf(event)) {
       case OK, NONODE -> true;
       case BADVERSION -> false;
-      default -> throw answer.refusal(event);
+      default -> throw answer.unexpectedAnswerError(event);
     };
   }
 }

@@ -14,7 +14,7 @@ import java.util.HexFormat;
  */
 final class NodeName {
   /** The most characters of the text in the name. */
-  private static final int SHOWN = 40;
+  private static final int MAX_READABLE_CHARS = 40;
 
   private static final int DIGEST_BYTES = 16;
 
@@ -23,22 +23,24 @@ final class NodeName {
   /** Returns the node name for a text, such as {@code beans-9af15b336e6a9619928537df30b2e6a2}. */
   static String of(String text) {
     StringBuilder name = new StringBuilder();
-    text.chars().limit(SHOWN).forEach(letter -> name.append(isPlain(letter) ? (char) letter : '_'));
-    return name.append('-').append(digest(text)).toString();
+    text.chars()
+        .limit(MAX_READABLE_CHARS)
+        .forEach(letter -> name.append(isSafeCharacter(letter) ? (char) letter : '_'));
+    return name.append('-').append(hexDigest(text)).toString();
   }
 
   /**
    * Whether a character may stay in a node name. Dots may not, since ZooKeeper refuses the names
    * {@code .} and {@code ..}.
    */
-  private static boolean isPlain(int letter) {
+  private static boolean isSafeCharacter(int letter) {
     return (letter >= 'a' && letter <= 'z')
         || (letter >= 'A' && letter <= 'Z')
         || (letter >= '0' && letter <= '9')
         || letter == '-';
   }
 
-  private static String digest(String text) {
+  private static String hexDigest(String text) {
     try {
       byte[] all = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
       return HexFormat.of().formatHex(Arrays.copyOf(all, DIGEST_BYTES));

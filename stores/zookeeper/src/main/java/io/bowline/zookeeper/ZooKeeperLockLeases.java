@@ -52,14 +52,14 @@ public final class ZooKeeperLockLeases implements LockLeases {
   /** The longest time for an answer: 5 s. */
   public static final Duration ANSWER_WITHIN = Duration.ofSeconds(5);
 
-  private static final String ROOT = "/bowline/lock/";
+  private static final String ROOT_PATH = "/bowline/lock/";
 
   private final CuratorFramework client;
   private final LockNodes nodes;
   private final LeaseExpiry expiry;
-  private final String root;
+  private final String realmPath;
 
-  private final Map<String, Granted> granted = new ConcurrentHashMap<>();
+  private final Map<String, Granted> leasesByOwner = new ConcurrentHashMap<>();
 
   /**
    * A lease.
@@ -68,7 +68,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
    * @param session the session of the node: each handle has only one session
    */
   private record Granted(LockLease lease, String path, ZooKeeper session) {
-    boolean mayLive() {
+    boolean maySessionBeAlive() {
       return session.getState().isAlive();
     }
   }
@@ -77,7 +77,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
     this.client = client;
     nodes = new LockNodes(client);
     expiry = new LeaseExpiry(nodes);
-    root = ROOT + NodeName.of(realm) + "/";
+    realmPath = ROOT_PATH + NodeName.of(realm) + "/";
   }
 
   /**
@@ -88,39 +88,39 @@ public final class ZooKeeperLockLeases implements LockLeases {
    * @throws IllegalArgumentException if the realm is blank
    */
   public static ZooKeeperLockLeases in(CuratorFramework client, String realm) {
-    return new ZooKeeperLockLeases(client, Names.required("realm of locks", realm));
+    return new ZooKeeperLockLeases(client, Names.requireNonBlank("realm of locks", realm));
   }
 
   @Override
   public Optional<LockLease> take(String name, String owner, Duration length) {
     String what = "Taking the lock of " + name;
-    String place = root + NodeName.of(name);
-    if (!expiry.clear(what, place)) {
+    String place = realmPath + NodeName.of(name);
+    if (!expiry.deleteExpiredNodes(what, place)) {
       return Optional.empty(); // most calls end here, without a write
     }
-    ZooKeeper session = session(what);
-    demandLongEnough(what, session, length);
+    ZooKeeper session = currentSession(what);
+    requireSessionOutlastsLease(what, session, length);
     // The path is unique, so a delayed request does no harm.
-    String path = place + "/" + UUID.randomUUID() + LockNodes.LEASED;
-    Stat own = nodes.make(what, path, name, length);
+    String path = place + "/" + UUID.randomUUID() + LockNodes.LEASED_NODE_SUFFIX;
+    Stat own = nodes.createEphemeral(what, path, name, length);
     try {
       if (!isOldest(what, place, path, own)) {
-        nodes.remove(path);
+        nodes.deleteInBackground(path);
         return Optional.empty();
       }
-      demandSame(what, session, own);
+      requireSameSession(what, session, own);
     } catch (RuntimeException failure) {
-      nodes.remove(path);
+      nodes.deleteInBackground(path);
       throw failure;
     }
     LockLease lease = new LockLease(name, owner, own.getCzxid());
-    granted.put(owner, new Granted(lease, path, session));
+    leasesByOwner.put(owner, new Granted(lease, path, session));
     return Optional.of(lease);
   }
 
   /** Older nodes were created before ours, so our session sees them by now. */
   private boolean isOldest(String what, String place, String path, Stat own) {
-    for (String node : nodes.below(what, place)) {
+    for (String node : nodes.listChildren(what, place)) {
       String other = place + "/" + node;
       if (!other.equals(path) && nodes.isOlder(what, other, own)) {
         return false;
@@ -129,7 +129,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
     return true;
   }
 
-  private ZooKeeper session(String what) {
+  private ZooKeeper currentSession(String what) {
     try {
       return client.getZookeeperClient().getZooKeeper();
     } catch (Exception e) {
@@ -137,10 +137,10 @@ public final class ZooKeeperLockLeases implements LockLeases {
     }
   }
 
-  private static void demandLongEnough(String what, ZooKeeper session, Duration length) {
+  private static void requireSessionOutlastsLease(String what, ZooKeeper session, Duration length) {
     long millis = session.getSessionTimeout();
     if (millis <= 0) { // the session was replaced a moment ago, and is not connected yet
-      throw unconnected(what);
+      throw notConnectedError(what);
     }
     if (length.toMillis() * 3 > millis * 2) {
       throw new IllegalStateException(
@@ -151,48 +151,48 @@ public final class ZooKeeperLockLeases implements LockLeases {
     }
   }
 
-  private void demandSame(String what, ZooKeeper session, Stat own) {
-    if (!isIn(session, own)) {
+  private void requireSameSession(String what, ZooKeeper session, Stat own) {
+    if (!isOwnedByCurrentSession(session, own)) {
       throw new ZooKeeperStoreException(
           what + " in ZooKeeper failed: its session ended, so retry", null);
     }
   }
 
   /** Whether this is still the client's session, and owns the node. */
-  private boolean isIn(ZooKeeper session, Stat own) {
-    return session("Reading the session") == session
+  private boolean isOwnedByCurrentSession(ZooKeeper session, Stat own) {
+    return currentSession("Reading the session") == session
         && session.getSessionId() == own.getEphemeralOwner();
   }
 
   @Override
   public boolean renew(LockLease lease, Duration length) {
-    Granted held = granted.get(lease.owner());
-    if (held == null || !held.mayLive()) {
+    Granted held = leasesByOwner.get(lease.owner());
+    if (held == null || !held.maySessionBeAlive()) {
       return false;
     }
     String what = "Renewing the lock of " + lease.name();
     if (!nodes.isConnected()) {
-      throw unconnected(what);
+      throw notConnectedError(what);
     }
-    if (session(what) != held.session) {
+    if (currentSession(what) != held.session) {
       return false;
     }
     Duration within = Durations.min(ANSWER_WITHIN, length.dividedBy(3));
-    Optional<Stat> written = nodes.touch(what, held.path, lease.name(), length, within);
-    return written.isPresent() && isIn(held.session, written.get());
+    Optional<Stat> written = nodes.writeRenewal(what, held.path, lease.name(), length, within);
+    return written.isPresent() && isOwnedByCurrentSession(held.session, written.get());
   }
 
-  private static ZooKeeperStoreException unconnected(String what) {
+  private static ZooKeeperStoreException notConnectedError(String what) {
     return new ZooKeeperStoreException(what + " in ZooKeeper failed: there is no connection", null);
   }
 
   @Override
   public void giveBack(LockLease lease) {
-    Granted held = granted.remove(lease.owner());
-    if (held == null || !held.mayLive()) {
+    Granted held = leasesByOwner.remove(lease.owner());
+    if (held == null || !held.maySessionBeAlive()) {
       return; // a node goes with its session, and a failed take() deletes its own
     }
-    nodes.delete("Releasing the lock of " + lease.name(), held.path);
+    nodes.deleteAndAwait("Releasing the lock of " + lease.name(), held.path);
   }
 
   /** Curator reports LOST for a session that ended, and for one that it gave up itself. */
@@ -201,8 +201,8 @@ public final class ZooKeeperLockLeases implements LockLeases {
     ConnectionStateListener listener =
         (unused, state) -> {
           if (state == ConnectionState.LOST || state == ConnectionState.RECONNECTED) {
-            granted.values().stream()
-                .filter(held -> !held.mayLive())
+            leasesByOwner.values().stream()
+                .filter(held -> !held.maySessionBeAlive())
                 .forEach(held -> over.accept(held.lease));
           }
         };

@@ -194,7 +194,8 @@ final class ZooKeeperLockFailuresIT {
     cable.dropAnswers();
     LockNodes nodes = new LockNodes(client);
     assertThrows(
-        ZooKeeperStoreException.class, () -> nodes.make("Taking u1", place + "/late", "u1", LONG));
+        ZooKeeperStoreException.class,
+        () -> nodes.createEphemeral("Taking u1", place + "/late", "u1", LONG));
     assertTrue(otherClient.checkExists().forPath(place).getCversion() > changes, "it was made");
     cable.cutAfterRequests();
     cable.forward();

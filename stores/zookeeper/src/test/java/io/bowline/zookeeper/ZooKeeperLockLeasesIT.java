@@ -191,7 +191,7 @@ final class ZooKeeperLockLeasesIT {
     String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of("u1");
     String path = place + "/" + nodes(place).get(0);
     LockNodes other = new LockNodes(client);
-    LockNodes.Renewal seen = other.lastRenewal("Reading", path).orElseThrow();
+    LockNodes.Renewal seen = other.readLastRenewal("Reading", path).orElseThrow();
     assertTrue(leases.renew(held, LEASE));
     assertFalse(other.deleteUnlessRenewed("Expiring", path, seen));
   }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class AttemptStoreConformance {
   private static final int THREADS = 8;
-  private static final int EACH = 50;
+  private static final int ATTEMPTS_PER_THREAD = 50;
 
   private final String topic = "topic-" + UUID.randomUUID();
 
@@ -38,11 +38,11 @@ public abstract class AttemptStoreConformance {
    */
   protected abstract AttemptStore open();
 
-  private AttemptKey message(String id) {
+  private AttemptKey attemptKey(String id) {
     return new AttemptKey(topic, "billing", id);
   }
 
-  private static int begin(AttemptStore store, AttemptKey message) {
+  private static int beginAttempt(AttemptStore store, AttemptKey message) {
     List<Integer> counts = store.begin(List.of(message));
     assertEquals(1, counts.size(), "one answer for one message");
     return counts.get(0);
@@ -52,34 +52,34 @@ public abstract class AttemptStoreConformance {
   final void attemptsAreCountedFromOne() {
     AttemptStore store = open();
     for (int attempt = 1; attempt <= 5; attempt++) {
-      assertEquals(attempt, begin(store, message("m")));
+      assertEquals(attempt, beginAttempt(store, attemptKey("m")));
     }
   }
 
   @Test
   final void eachMessageOfEachGroupAndTopicIsCountedForItself() {
     AttemptStore store = open();
-    assertEquals(1, begin(store, message("m")));
-    assertEquals(1, begin(store, message("M")));
-    assertEquals(1, begin(store, new AttemptKey(topic, "shipping", "m")));
-    assertEquals(1, begin(store, new AttemptKey(topic + "-2", "billing", "m")));
-    assertEquals(2, begin(store, message("m")));
+    assertEquals(1, beginAttempt(store, attemptKey("m")));
+    assertEquals(1, beginAttempt(store, attemptKey("M")));
+    assertEquals(1, beginAttempt(store, new AttemptKey(topic, "shipping", "m")));
+    assertEquals(1, beginAttempt(store, new AttemptKey(topic + "-2", "billing", "m")));
+    assertEquals(2, beginAttempt(store, attemptKey("m")));
   }
 
   @Test
   final void attemptCountsCarryOverToTheNextProcess() {
-    assertEquals(1, begin(open(), message("m")));
-    assertEquals(2, begin(open(), message("m")));
-    open().clear(List.of(message("m")));
-    assertEquals(1, begin(open(), message("m")));
+    assertEquals(1, beginAttempt(open(), attemptKey("m")));
+    assertEquals(2, beginAttempt(open(), attemptKey("m")));
+    open().clear(List.of(attemptKey("m")));
+    assertEquals(1, beginAttempt(open(), attemptKey("m")));
   }
 
   @Test
   final void aBatchIsCountedInTheOrderOfItsMessages() {
     AttemptStore store = open();
-    store.begin(List.of(message("b")));
-    store.begin(List.of(message("b"), message("c")));
-    List<AttemptKey> batch = List.of(message("a"), message("b"), message("c"));
+    store.begin(List.of(attemptKey("b")));
+    store.begin(List.of(attemptKey("b"), attemptKey("c")));
+    List<AttemptKey> batch = List.of(attemptKey("a"), attemptKey("b"), attemptKey("c"));
     assertEquals(List.of(1, 3, 2), store.begin(batch));
     store.forgive(batch);
     assertEquals(List.of(1, 3, 2), store.begin(batch));
@@ -90,28 +90,28 @@ public abstract class AttemptStoreConformance {
   @Test
   final void aForgivenAttemptIsNotCounted() {
     AttemptStore store = open();
-    store.begin(List.of(message("m")));
-    store.begin(List.of(message("m")));
-    store.forgive(List.of(message("m")));
-    assertEquals(2, begin(store, message("m")));
+    store.begin(List.of(attemptKey("m")));
+    store.begin(List.of(attemptKey("m")));
+    store.forgive(List.of(attemptKey("m")));
+    assertEquals(2, beginAttempt(store, attemptKey("m")));
   }
 
   @Test
   final void thereAreNeverFewerThanNone() {
     AttemptStore store = open();
-    store.forgive(List.of(message("m")));
-    store.forgive(List.of(message("m")));
-    assertEquals(1, begin(store, message("m")));
+    store.forgive(List.of(attemptKey("m")));
+    store.forgive(List.of(attemptKey("m")));
+    assertEquals(1, beginAttempt(store, attemptKey("m")));
   }
 
   @Test
   final void aClearedCountStartsAgain() {
     AttemptStore store = open();
-    store.clear(List.of(message("m")));
-    store.begin(List.of(message("m")));
-    store.begin(List.of(message("m")));
-    store.clear(List.of(message("m")));
-    assertEquals(1, begin(store, message("m")));
+    store.clear(List.of(attemptKey("m")));
+    store.begin(List.of(attemptKey("m")));
+    store.begin(List.of(attemptKey("m")));
+    store.clear(List.of(attemptKey("m")));
+    assertEquals(1, beginAttempt(store, attemptKey("m")));
   }
 
   @Test
@@ -120,20 +120,24 @@ public abstract class AttemptStoreConformance {
     String odd = "orders/3/17 'quoted' \"twice\"; -- \u00e4\u4e2d \\ % _";
     String longOne = odd + "x".repeat(200);
     for (String id : List.of(odd, longOne, longOne + "x")) {
-      assertEquals(1, begin(store, message(id)));
-      assertEquals(2, begin(open(), message(id)));
+      assertEquals(1, beginAttempt(store, attemptKey(id)));
+      assertEquals(2, beginAttempt(open(), attemptKey(id)));
     }
   }
 
   @Test
   final void noCountIsLostBetweenThreadsAndProcesses() throws Exception {
     List<AttemptStore> stores = List.of(open(), open());
-    List<Integer> all = Concurrently.collect(THREADS, thread -> counts(stores.get(thread % 2)));
+    List<Integer> all =
+        Concurrently.collect(THREADS, thread -> beginManyAttempts(stores.get(thread % 2)));
     assertEquals(
-        IntStream.rangeClosed(1, THREADS * EACH).boxed().toList(), all.stream().sorted().toList());
+        IntStream.rangeClosed(1, THREADS * ATTEMPTS_PER_THREAD).boxed().toList(),
+        all.stream().sorted().toList());
   }
 
-  private List<Integer> counts(AttemptStore store) {
-    return IntStream.range(0, EACH).mapToObj(i -> begin(store, message("m"))).toList();
+  private List<Integer> beginManyAttempts(AttemptStore store) {
+    return IntStream.range(0, ATTEMPTS_PER_THREAD)
+        .mapToObj(i -> beginAttempt(store, attemptKey("m")))
+        .toList();
   }
 }

@@ -25,15 +25,17 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the backlog that the broker reports for a group. */
 abstract class BacklogConformance extends SharingConformance {
-  private Backlog left(Place place) {
+  private Backlog readBacklog(Place place) {
     return env().transport().admin().backlog(place.topic(), place.group());
   }
 
   /** Waits until the backlog has this size, since a broker may count with a delay. */
-  private void awaitLeft(Place place, long messages) {
+  private void awaitBacklog(Place place, long messages) {
     env()
         .await(
-            messages + " to be left", () -> left(place).messages() == messages, () -> left(place));
+            messages + " to be left",
+            () -> readBacklog(place).messages() == messages,
+            () -> readBacklog(place));
   }
 
   private static void assertLanes(Map<Integer, Long> expected, Backlog left) {
@@ -44,84 +46,85 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void whatNobodyReadIsLeft() {
-    Place place = env().place(3);
-    assertEquals(0, left(place).messages());
-    env().store(place, 0, "a", "b", "c");
-    env().store(place, 2, "d");
-    awaitLeft(place, 4);
-    assertLanes(Map.of(0, 3L, 1, 0L, 2, 1L), left(place));
-    assertEquals(place.topic(), left(place).topic());
-    assertEquals(place.group(), left(place).group());
+    Place place = env().createTopic(3);
+    assertEquals(0, readBacklog(place).messages());
+    env().storeTexts(place, 0, "a", "b", "c");
+    env().storeTexts(place, 2, "d");
+    awaitBacklog(place, 4);
+    assertLanes(Map.of(0, 3L, 1, 0L, 2, 1L), readBacklog(place));
+    assertEquals(place.topic(), readBacklog(place).topic());
+    assertEquals(place.group(), readBacklog(place).group());
   }
 
   @Test
   final void whatIsAcceptedIsLeftNoMore() {
-    Place place = env().place(2);
-    env().store(place, 0, "a", "b");
-    env().store(place, 1, "c");
-    awaitLeft(place, 3);
-    env().awaitTexts(env().worker(place), "a", "b", "c");
-    awaitLeft(place, 0);
-    assertLanes(Map.of(0, 0L, 1, 0L), left(place));
+    Place place = env().createTopic(2);
+    env().storeTexts(place, 0, "a", "b");
+    env().storeTexts(place, 1, "c");
+    awaitBacklog(place, 3);
+    env().awaitTexts(env().startAcceptingMember(place), "a", "b", "c");
+    awaitBacklog(place, 0);
+    assertLanes(Map.of(0, 0L, 1, 0L), readBacklog(place));
   }
 
   @Test
   final void whatAMemberHoldsIsCountedOrSaidToBeLeftOut() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b", "c");
-    Member holder = env().holder(place);
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b", "c");
+    Member holder = env().startHoldingMember(place);
     env().awaitTexts(holder, "a", "b", "c");
-    Backlog held = left(place);
+    Backlog held = readBacklog(place);
     boolean whole = held.quality() == Quality.EXACT || held.quality() == Quality.AT_MOST;
     assertTrue(held.messages() <= 3 && (!whole || held.messages() == 3), held::toString);
     holder.close();
-    awaitLeft(place, 3);
+    awaitBacklog(place, 3);
   }
 
   @Test
   final void eachGroupHasABacklogOfItsOwn() {
-    Place place = env().place(1, 2);
-    env().store(place, 0, "a", "b");
-    env().awaitTexts(env().worker(place), "a", "b");
-    awaitLeft(place, 0);
-    awaitLeft(place.of(place.groups().get(1)), 2);
+    Place place = env().createTopic(1, 2);
+    env().storeTexts(place, 0, "a", "b");
+    env().awaitTexts(env().startAcceptingMember(place), "a", "b");
+    awaitBacklog(place, 0);
+    awaitBacklog(place.withGroup(place.groups().get(1)), 2);
   }
 
   @Test
   final void askingTakesNothingAway() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b");
-    awaitLeft(place, 2);
-    awaitLeft(place, 2);
-    env().awaitTexts(env().worker(place), "a", "b");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b");
+    awaitBacklog(place, 2);
+    awaitBacklog(place, 2);
+    env().awaitTexts(env().startAcceptingMember(place), "a", "b");
   }
 
   @Test
   final void theAgeOfTheOldestIsTrueOrNotTold() {
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     long sent = System.nanoTime();
-    env().store(place, 0, "a");
+    env().storeTexts(place, 0, "a");
     long stored = System.nanoTime();
-    awaitLeft(place, 1);
-    long old = soon().dividedBy(2).toNanos();
+    awaitBacklog(place, 1);
+    long old = shortTimeout().dividedBy(2).toNanos();
     env().await("it to grow old", () -> System.nanoTime() - stored > old, () -> "a young one");
     long asked = System.nanoTime();
-    OptionalLong age = left(place).age().stream().mapToLong(Duration::toNanos).findFirst();
+    OptionalLong age = readBacklog(place).age().stream().mapToLong(Duration::toNanos).findFirst();
     if (age.isPresent()) {
-      long slack = soon().dividedBy(4).toNanos();
+      long slack = shortTimeout().dividedBy(4).toNanos();
       assertTrue(age.getAsLong() >= asked - stored - slack, "younger than it is: " + age);
       assertTrue(age.getAsLong() <= System.nanoTime() - sent + slack, "older than it is: " + age);
     }
-    env().awaitTexts(env().worker(place), "a");
-    awaitLeft(place, 0);
-    assertTrue(left(place).age().isEmpty(), "nothing has no age");
+    env().awaitTexts(env().startAcceptingMember(place), "a");
+    awaitBacklog(place, 0);
+    assertTrue(readBacklog(place).age().isEmpty(), "nothing has no age");
   }
 
   @Test
   final void aMissingTopicHasNoBacklogAndIsNotMade() {
-    Place nowhere = new Place(Environment.name(), List.of("unknown"));
+    Place nowhere = new Place(Environment.uniqueName(), List.of("unknown"));
     for (int time = 0; time < 2; time++) {
-      TransportException refused = assertThrows(TransportException.class, () -> left(nowhere));
+      TransportException refused =
+          assertThrows(TransportException.class, () -> readBacklog(nowhere));
       assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
       assertTrue(String.valueOf(refused.getMessage()).contains(nowhere.topic()), refused::toString);
     }
@@ -129,12 +132,12 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void aGroupThatIsNotThereIsRefusedOrHasAll() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b");
-    Place stranger = place.of(place.topic() + "-stranger");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b");
+    Place stranger = place.withGroup(place.topic() + "-stranger");
     for (int time = 0; time < 2; time++) {
       try {
-        assertEquals(2, left(stranger).messages());
+        assertEquals(2, readBacklog(stranger).messages());
       } catch (TransportException refused) {
         assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
         String said = String.valueOf(refused.getMessage());
@@ -145,16 +148,17 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void aBrokerThatHangsIsNotWaitedForLong() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(1);
-    TransportConfig hasty = fixture().config().connectTimeout(soon()).confirmTimeout(soon());
-    Transport transport = env().answered("a connection", () -> env().connect(hasty));
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(1);
+    TransportConfig hasty =
+        fixture().config().connectTimeout(shortTimeout()).confirmTimeout(shortTimeout());
+    Transport transport = env().retryUntilAnswered("a connection", () -> env().connect(hasty));
     Supplier<Backlog> question = () -> transport.admin().backlog(place.topic(), place.group());
-    assertEquals(0, env().answered("a backlog", question).messages());
+    assertEquals(0, env().retryUntilAnswered("a backlog", question).messages());
     broker.pause();
     TransportException failure =
         env()
-            .returned(
+            .callExpectingNoBlock(
                 "Asking a paused broker",
                 broker::heal,
                 () -> assertThrows(TransportException.class, question::get));

@@ -75,7 +75,7 @@ abstract class Conformance {
   }
 
   /** A short timeout: 3 s. */
-  static Duration soon() {
-    return Environment.SOON;
+  static Duration shortTimeout() {
+    return Environment.SHORT_TIMEOUT;
   }
 }

@@ -19,25 +19,25 @@ import org.junit.jupiter.api.Test;
  * and that such headers can be sent.
  */
 abstract class CopyingConformance extends BacklogConformance {
-  private void isCopied(Feature feature) {
+  private void assertCopyKeeps(Feature feature) {
     Optional<PlainClient> client = fixture().plainClient();
     Assumptions.assumeTrue(client.isPresent(), "the fixture has no plain client");
     try (PlainClient plain = client.get()) {
       Assumptions.assumeTrue(
           plain.features().contains(feature), () -> "this broker has no " + feature);
-      Place place = env().place(1, 2);
+      Place place = env().createTopic(1, 2);
       plain.write(place.topic(), feature);
       String original = plain.read(place.topic(), place.groups().get(1));
-      Member member = env().worker(place);
+      Member member = env().startAcceptingMember(place);
       env().await("the message", () -> member.arrivals().size() == 1, member::texts);
       Message copy =
           Message.copyOf(member.arrivals().get(0).delivery().asReceived(), place.topic());
-      send(copy);
+      sendAndAwaitConfirm(copy);
       assertEquals(original, plain.read(place.topic(), place.groups().get(1)));
     }
   }
 
-  private void send(Message message) {
+  private void sendAndAwaitConfirm(Message message) {
     Outgoing outgoing =
         new Outgoing(
             message.id().orElseThrow(),
@@ -47,16 +47,16 @@ abstract class CopyingConformance extends BacklogConformance {
             message.headers(),
             message.body(),
             message.raw());
-    env().confirmed(env().transport().send(outgoing));
+    env().awaitReceipt(env().transport().send(outgoing));
   }
 
   @Test
   final void theLastValueOfABinaryNullOrRepeatedHeaderArrives() {
     byte[] binary = {0, -1};
-    Place place = env().place(1, 1);
-    Member member = env().worker(place);
+    Place place = env().createTopic(1, 1);
+    Member member = env().startAcceptingMember(place);
 
-    send(
+    sendAndAwaitConfirm(
         Message.to(place.topic())
             .id("appended")
             .header("text", "first")
@@ -75,36 +75,36 @@ abstract class CopyingConformance extends BacklogConformance {
 
   @Test
   final void aBinaryKeyIsCopied() {
-    isCopied(Feature.BINARY_KEY);
+    assertCopyKeeps(Feature.BINARY_KEY);
   }
 
   @Test
   final void aMissingBodyIsCopied() {
-    isCopied(Feature.NO_BODY);
+    assertCopyKeeps(Feature.NO_BODY);
   }
 
   @Test
   final void aBinaryHeaderIsCopied() {
-    isCopied(Feature.BINARY_HEADER);
+    assertCopyKeeps(Feature.BINARY_HEADER);
   }
 
   @Test
   final void aHeaderWithoutValueIsCopied() {
-    isCopied(Feature.NULL_HEADER);
+    assertCopyKeeps(Feature.NULL_HEADER);
   }
 
   @Test
   final void repeatedHeadersAreCopied() {
-    isCopied(Feature.REPEATED_HEADER);
+    assertCopyKeeps(Feature.REPEATED_HEADER);
   }
 
   @Test
   final void anOddHeaderNameIsCopied() {
-    isCopied(Feature.ODD_HEADER_NAME);
+    assertCopyKeeps(Feature.ODD_HEADER_NAME);
   }
 
   @Test
   final void whatOnlyThisBrokerHasIsCopied() {
-    isCopied(Feature.PROPERTIES);
+    assertCopyKeeps(Feature.PROPERTIES);
   }
 }

@@ -69,14 +69,14 @@ import org.junit.jupiter.api.Test;
 public abstract class DeadLetterConformance extends Conformance {
   private static final int LANES = 4;
   private static final int KEYS = 6;
-  private static final int OF_A_KEY = 5;
-  private static final Numbered NUMBERED = new Numbered(KEYS);
-  private static final int IN_SHORT_LANE = 40;
-  private static final int MIDWAY = LANES * IN_SHORT_LANE;
-  private static final int UNEVEN = MIDWAY + 200;
+  private static final int MESSAGES_PER_KEY = 5;
+  private static final Numbered NUMBERED_MESSAGES = new Numbered(KEYS);
+  private static final int LETTERS_PER_SHORT_LANE = 40;
+  private static final int MIDWAY_LETTER_NUMBER = LANES * LETTERS_PER_SHORT_LANE;
+  private static final int LETTERS_IN_UNEVEN_LANES = MIDWAY_LETTER_NUMBER + 200;
 
   /** More dead letters than a replay writes back if it can leave them where they are. */
-  private static final int MANY = 1_100;
+  private static final int MANY_LETTERS = 1_100;
 
   private static final String TAG = "order.paid";
 
@@ -84,14 +84,14 @@ public abstract class DeadLetterConformance extends Conformance {
   protected DeadLetterConformance() {}
 
   /** A topic, the group that reads it, and the topic of its dead letters. */
-  private record Setup(Connected broker, String topic, String group, String dead) {
-    ReliableConsumer consumer(Handler handler) {
-      return new ConsumerBuilder(broker, topic, group).deadLetters(dead).start(handler);
+  private record Setup(Connected broker, String topic, String group, String deadLetterTopic) {
+    ReliableConsumer startConsumer(Handler handler) {
+      return new ConsumerBuilder(broker, topic, group).deadLetters(deadLetterTopic).start(handler);
     }
   }
 
-  private Setup setup() {
-    String topic = Environment.name();
+  private Setup createTopics() {
+    String topic = Environment.uniqueName();
     String group = topic + "-g";
     String dead = topic + "-dead";
     Connected broker = env().connected();
@@ -101,34 +101,35 @@ public abstract class DeadLetterConformance extends Conformance {
     return new Setup(broker, topic, group, dead);
   }
 
-  private ReplayBuilder replay(Setup setup) {
-    return new ReplayBuilder(setup.broker, setup.dead, setup.group).quiet(soon());
+  private ReplayBuilder newReplay(Setup setup) {
+    return new ReplayBuilder(setup.broker, setup.deadLetterTopic, setup.group)
+        .quiet(shortTimeout());
   }
 
-  private ReplayReport run(ReplayBuilder replay) {
+  private ReplayReport runReplay(ReplayBuilder replay) {
     return replay.run(fixture().patience());
   }
 
   /** Sends five messages for each of six keys, which all fail: "0" to "29", key i mod 6. */
-  private Setup deadLetters() {
-    Setup setup = setup();
+  private Setup produceDeadLetters() {
+    Setup setup = createTopics();
     env()
         .send(
             "shop",
-            NUMBERED.messages(setup.topic, 0, KEYS * OF_A_KEY).stream()
+            NUMBERED_MESSAGES.messages(setup.topic, 0, KEYS * MESSAGES_PER_KEY).stream()
                 .map(message -> message.tag(TAG))
                 .toList());
-    allDie(setup, KEYS * OF_A_KEY);
+    deadLetterAll(setup, KEYS * MESSAGES_PER_KEY);
     return setup;
   }
 
-  private void allDie(Setup setup, int count) {
+  private void deadLetterAll(Setup setup, int count) {
     ReliableConsumer consumer =
-        setup.consumer(
+        setup.startConsumer(
             message -> {
               throw new Unprocessable("not today");
             });
-    close(setup, consumer, count, () -> true);
+    closeAfterDeadLetters(setup, consumer, count, () -> true);
   }
 
   /**
@@ -136,7 +137,7 @@ public abstract class DeadLetterConformance extends Conformance {
    * it would release failed messages, and settled ones behind them in the lane might be
    * redelivered.
    */
-  private void close(
+  private void closeAfterDeadLetters(
       Setup setup, ReliableConsumer consumer, int deadLetters, BooleanSupplier holds) {
     BrokerAdmin admin = setup.broker.transport().admin();
     String reader = ReplayBuilder.reader(setup.group);
@@ -146,8 +147,8 @@ public abstract class DeadLetterConformance extends Conformance {
               deadLetters + " dead letters",
               () ->
                   holds.getAsBoolean()
-                      && admin.backlog(setup.dead, reader).messages() >= deadLetters,
-              () -> admin.backlog(setup.dead, reader));
+                      && admin.backlog(setup.deadLetterTopic, reader).messages() >= deadLetters,
+              () -> admin.backlog(setup.deadLetterTopic, reader));
     } finally {
       consumer.close(fixture().patience());
     }
@@ -157,14 +158,14 @@ public abstract class DeadLetterConformance extends Conformance {
    * Runs a consumer that no longer fails, and returns the texts of this many messages. It checks
    * that no more arrive shortly after.
    */
-  private List<String> handled(Setup setup, int count) {
-    return handled(setup, count, message -> true);
+  private List<String> consumeExactly(Setup setup, int count) {
+    return consumeExactly(setup, count, message -> true);
   }
 
-  private List<String> handled(Setup setup, int count, Predicate<Received> counted) {
+  private List<String> consumeExactly(Setup setup, int count, Predicate<Received> counted) {
     ConcurrentLinkedQueue<String> texts = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
-        setup.consumer(
+        setup.startConsumer(
             message -> {
               if (counted.test(message)) {
                 texts.add(message.text());
@@ -172,7 +173,7 @@ public abstract class DeadLetterConformance extends Conformance {
             });
     try {
       env().await(count + " to be handled", () -> texts.size() >= count, texts::size);
-      boolean more = env().holdsWithin(soon().dividedBy(3), () -> texts.size() > count);
+      boolean more = env().holdsWithin(shortTimeout().dividedBy(3), () -> texts.size() > count);
       assertTrue(!more, () -> "more than " + count + " were handled: " + texts);
     } finally {
       consumer.close(fixture().patience());
@@ -182,32 +183,35 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void theLettersOfAGroupThatWasAddedLaterSurviveTheReplayOfAnother() {
-    Setup first = setup();
-    Setup later = new Setup(first.broker, first.topic, first.group + "2", first.dead);
+    Setup first = createTopics();
+    Setup later = new Setup(first.broker, first.topic, first.group + "2", first.deadLetterTopic);
     BrokerAdmin admin = first.broker.transport().admin();
     admin.ensure(new TopicSpec(later.topic, LANES, List.of(later.group)));
-    env().send("shop", NUMBERED.messages(later.topic, 0, KEYS));
+    env().send("shop", NUMBERED_MESSAGES.messages(later.topic, 0, KEYS));
     ReliableConsumer failing =
-        later.consumer(
+        later.startConsumer(
             message -> {
               throw new Unprocessable("not today");
             });
-    close(first, failing, KEYS, () -> true);
+    closeAfterDeadLetters(first, failing, KEYS, () -> true);
 
-    assertEquals(0, run(replay(first).all()).replayed());
+    assertEquals(0, runReplay(newReplay(first).all()).replayed());
 
-    admin.ensure(new TopicSpec(later.dead, LANES, List.of(ReplayBuilder.reader(later.group))));
-    assertEquals(KEYS, run(replay(later).all()).replayed());
+    admin.ensure(
+        new TopicSpec(later.deadLetterTopic, LANES, List.of(ReplayBuilder.reader(later.group))));
+    assertEquals(KEYS, runReplay(newReplay(later).all()).replayed());
   }
 
   @Test
   final void aReplayBringsAllBackOnceAndInTheOrderOfTheirKeys() {
-    Setup setup = deadLetters();
-    ReplayReport report = run(replay(setup).where(DeadLetterConformance::isTagged));
-    assertEquals(Map.of(Fate.REPLAYED, (long) KEYS * OF_A_KEY), report.counts(), report::toString);
-    List<String> texts = handled(setup, KEYS * OF_A_KEY, DeadLetterConformance::isTagged);
-    NUMBERED.assertInOrder(texts);
-    assertEquals(KEYS * OF_A_KEY, texts.stream().distinct().count());
+    Setup setup = produceDeadLetters();
+    ReplayReport report = runReplay(newReplay(setup).where(DeadLetterConformance::isTagged));
+    assertEquals(
+        Map.of(Fate.REPLAYED, (long) KEYS * MESSAGES_PER_KEY), report.counts(), report::toString);
+    List<String> texts =
+        consumeExactly(setup, KEYS * MESSAGES_PER_KEY, DeadLetterConformance::isTagged);
+    NUMBERED_MESSAGES.assertInOrder(texts);
+    assertEquals(KEYS * MESSAGES_PER_KEY, texts.stream().distinct().count());
   }
 
   private static boolean isTagged(Received message) {
@@ -216,31 +220,31 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void whatIsNotSelectedStaysAndNothingIsReplayedTwice() {
-    Setup setup = deadLetters();
-    ReplayReport dry = run(replay(setup).key("k1").dryRun());
-    assertTrue(dry.replayed() <= OF_A_KEY, dry::toString);
-    ReplayReport one = run(replay(setup).key("k1"));
-    assertEquals(OF_A_KEY, one.replayed(), one::toString);
-    ReplayReport rest = run(replay(setup).all());
-    assertEquals((KEYS - 1) * OF_A_KEY, rest.replayed(), rest::toString);
-    List<String> texts = handled(setup, KEYS * OF_A_KEY);
-    NUMBERED.assertInOrder(texts);
-    assertEquals(KEYS * OF_A_KEY, texts.stream().distinct().count());
+    Setup setup = produceDeadLetters();
+    ReplayReport dry = runReplay(newReplay(setup).key("k1").dryRun());
+    assertTrue(dry.replayed() <= MESSAGES_PER_KEY, dry::toString);
+    ReplayReport one = runReplay(newReplay(setup).key("k1"));
+    assertEquals(MESSAGES_PER_KEY, one.replayed(), one::toString);
+    ReplayReport rest = runReplay(newReplay(setup).all());
+    assertEquals((KEYS - 1) * MESSAGES_PER_KEY, rest.replayed(), rest::toString);
+    List<String> texts = consumeExactly(setup, KEYS * MESSAGES_PER_KEY);
+    NUMBERED_MESSAGES.assertInOrder(texts);
+    assertEquals(KEYS * MESSAGES_PER_KEY, texts.stream().distinct().count());
   }
 
   @Test
   final void aReplayThatEndsAtItsLimitKeepsTheOrderOfKeys() {
-    Setup setup = setup();
-    String key = Samples.key("a", 0, LANES);
-    String other = Samples.key("b", 0, LANES);
+    Setup setup = createTopics();
+    String key = Samples.keyInLane("a", 0, LANES);
+    String other = Samples.keyInLane("b", 0, LANES);
     env().send("shop", List.of(deadLetter(setup, key, 1)));
     env().send("shop", List.of(deadLetter(setup, other, 0)));
     env().send("shop", List.of(deadLetter(setup, key, 2)));
     awaitCounted(setup, 3);
-    assertEquals(End.LIMIT, run(replay(setup).key(other).limit(1)).end());
+    assertEquals(End.LIMIT, runReplay(newReplay(setup).key(other).limit(1)).end());
     // A dry run shows the order in the broker, which a replay would correct by reading ahead.
     List<String> left = new ArrayList<>();
-    run(replay(setup).where(letter -> left.add(letter.text())).limit(2).dryRun());
+    runReplay(newReplay(setup).where(letter -> left.add(letter.text())).limit(2).dryRun());
     assertEquals(List.of("1", "2"), left);
   }
 
@@ -282,7 +286,7 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   private static boolean isMidway(Received letter) {
-    return letter.text().equals(Integer.toString(MIDWAY));
+    return letter.text().equals(Integer.toString(MIDWAY_LETTER_NUMBER));
   }
 
   /**
@@ -290,21 +294,21 @@ public abstract class DeadLetterConformance extends Conformance {
    * replay sends at once, and is far from its end when the others have reached theirs.
    */
   private void assertOrderSurvives(End expected, UnaryOperator<ReplayBuilder> endingEarly) {
-    Setup setup = setup();
+    Setup setup = createTopics();
     List<Message> letters = new ArrayList<>();
-    for (int i = 0; i < UNEVEN; i++) {
-      int lane = Math.min(i / IN_SHORT_LANE, LANES - 1);
-      letters.add(deadLetter(setup, Samples.key("k" + i % KEYS, lane, LANES), i));
+    for (int i = 0; i < LETTERS_IN_UNEVEN_LANES; i++) {
+      int lane = Math.min(i / LETTERS_PER_SHORT_LANE, LANES - 1);
+      letters.add(deadLetter(setup, Samples.keyInLane("k" + i % KEYS, lane, LANES), i));
     }
     env().send("shop", letters);
-    awaitCounted(setup, UNEVEN);
-    ReplayReport early = run(endingEarly.apply(replay(setup)));
+    awaitCounted(setup, LETTERS_IN_UNEVEN_LANES);
+    ReplayReport early = runReplay(endingEarly.apply(newReplay(setup)));
     var unused = Thread.interrupted();
     assertEquals(expected, early.end(), early::toString);
 
     Map<String, Integer> oldest = new HashMap<>();
-    run(
-        replay(setup)
+    runReplay(
+        newReplay(setup)
             .dryRun()
             .where(
                 letter -> {
@@ -312,16 +316,17 @@ public abstract class DeadLetterConformance extends Conformance {
                   return false;
                 }));
     assertTrue(
-        oldest.values().stream().allMatch(i -> i % IN_SHORT_LANE < KEYS && i < MIDWAY),
+        oldest.values().stream()
+            .allMatch(i -> i % LETTERS_PER_SHORT_LANE < KEYS && i < MIDWAY_LETTER_NUMBER),
         () -> "The first dead letter of a key is not its oldest: " + oldest);
 
-    ReplayReport rest = run(replay(setup).all());
-    assertEquals(UNEVEN, early.replayed() + rest.replayed(), rest::toString);
+    ReplayReport rest = runReplay(newReplay(setup).all());
+    assertEquals(LETTERS_IN_UNEVEN_LANES, early.replayed() + rest.replayed(), rest::toString);
     assertEquals(0, rest.outOfOrder(), rest::toString);
     Map<String, List<Integer>> ofKeys = new HashMap<>();
-    for (String text : handled(setup, UNEVEN)) {
+    for (String text : consumeExactly(setup, LETTERS_IN_UNEVEN_LANES)) {
       int i = Integer.parseInt(text);
-      if (i != MIDWAY) {
+      if (i != MIDWAY_LETTER_NUMBER) {
         String key = letters.get(i).key().orElseThrow();
         ofKeys.computeIfAbsent(key, first -> new ArrayList<>()).add(i);
       }
@@ -334,7 +339,7 @@ public abstract class DeadLetterConformance extends Conformance {
    */
   @Test
   final void aReplayRestoresTheOrderThatACrashedOneLeft() {
-    Setup setup = setup();
+    Setup setup = createTopics();
     env().send("shop", List.of(deadLetter(setup, "k", 3), deadLetter(setup, "k", 4)));
     env()
         .send(
@@ -343,12 +348,12 @@ public abstract class DeadLetterConformance extends Conformance {
                 .map(copy -> copy.header(DeadLetterHeaders.REPLAY_RUN, "crashed"))
                 .toList());
     awaitCounted(setup, 4);
-    ReplayReport report = run(replay(setup).all().limit(4));
-    assertEquals(List.of("1", "2", "3", "4"), handled(setup, 4), report::toString);
+    ReplayReport report = runReplay(newReplay(setup).all().limit(4));
+    assertEquals(List.of("1", "2", "3", "4"), consumeExactly(setup, 4), report::toString);
   }
 
   private static Message deadLetter(Setup setup, String key, int number) {
-    return Message.to(setup.dead)
+    return Message.to(setup.deadLetterTopic)
         .key(key)
         .text(Integer.toString(number))
         .header(DeadLetterHeaders.TOPIC, setup.topic)
@@ -356,8 +361,8 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   /** Stores the dead letters "0", "1" and so on, with these ids; each third failed for a price. */
-  private Setup stored(int count) {
-    Setup setup = setup();
+  private Setup storeDeadLetters(int count) {
+    Setup setup = createTopics();
     env()
         .send(
             "shop",
@@ -375,84 +380,95 @@ public abstract class DeadLetterConformance extends Conformance {
 
   /** A broker may count a message a moment after it confirmed it. */
   private void awaitCounted(Setup setup, int records) {
-    env().await(records + " records", () -> backlog(setup) >= records, () -> backlog(setup));
+    env()
+        .await(
+            records + " records",
+            () -> deadLetterBacklog(setup) >= records,
+            () -> deadLetterBacklog(setup));
   }
 
-  private static long backlog(Setup setup) {
+  private static long deadLetterBacklog(Setup setup) {
     String reader = ReplayBuilder.reader(setup.group);
-    return setup.broker.transport().admin().backlog(setup.dead, reader).messages();
+    return setup.broker.transport().admin().backlog(setup.deadLetterTopic, reader).messages();
   }
 
   private static boolean canBrowse(Setup setup) {
     String reader = ReplayBuilder.reader(setup.group);
-    Optional<BacklogCursor> cursor = setup.broker.transport().admin().browse(setup.dead, reader);
+    Optional<BacklogCursor> cursor =
+        setup.broker.transport().admin().browse(setup.deadLetterTopic, reader);
     cursor.ifPresent(BacklogCursor::close);
     return cursor.isPresent();
   }
 
   /** The quiet time is endless, so only the broker's count can end a run. */
-  private ReplayBuilder counted(Setup setup) {
-    return replay(setup).quiet(fixture().patience().multipliedBy(2));
+  private ReplayBuilder replayEndedByCount(Setup setup) {
+    return newReplay(setup).quiet(fixture().patience().multipliedBy(2));
   }
 
-  private DeadLetterSummary summary(Setup setup) {
-    DeadLetterSummary summary = counted(setup).summary(fixture().patience());
+  private DeadLetterSummary readCompleteSummary(Setup setup) {
+    DeadLetterSummary summary = replayEndedByCount(setup).summary(fixture().patience());
     assertTrue(summary.complete(), summary::toString);
     return summary;
   }
 
   @Test
   final void aSummaryEndsWithoutSilenceAndChangesNothing() {
-    Setup setup = stored(KEYS * OF_A_KEY);
+    Setup setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
     BrokerAdmin admin = setup.broker.transport().admin();
-    boolean known = admin.knowsGroup(setup.dead, ReplayBuilder.reader(setup.group));
-    DeadLetterSummary summary = summary(setup);
-    assertEquals(known, admin.knowsGroup(setup.dead, ReplayBuilder.reader(setup.group)));
+    boolean known = admin.knowsGroup(setup.deadLetterTopic, ReplayBuilder.reader(setup.group));
+    DeadLetterSummary summary = readCompleteSummary(setup);
+    assertEquals(known, admin.knowsGroup(setup.deadLetterTopic, ReplayBuilder.reader(setup.group)));
     assertEquals(
         List.of("20 user #", "10 price #"),
         summary.causes().stream().map(cause -> cause.letters() + " " + cause.reason()).toList());
-    assertEquals(KEYS * OF_A_KEY, summary(setup).letters());
+    assertEquals(KEYS * MESSAGES_PER_KEY, readCompleteSummary(setup).letters());
   }
 
   @Test
   final void noKindOfLookChangesTheLettersOrCreatesAGroup() {
-    Setup setup = stored(KEYS * OF_A_KEY);
-    Setup misspelled = new Setup(setup.broker, setup.topic, setup.group + "x", setup.dead);
+    Setup setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
+    Setup misspelled =
+        new Setup(setup.broker, setup.topic, setup.group + "x", setup.deadLetterTopic);
     BrokerAdmin admin = setup.broker.transport().admin();
     Duration patience = fixture().patience();
-    List<Object> before = state(setup);
-    List<Object> absent = state(misspelled);
+    List<Object> before = readBrokerState(setup);
+    List<Object> absent = readBrokerState(misspelled);
     Map<Integer, List<String>> letters = idsByLane(setup);
 
-    counted(setup).limit(3).read(patience, letter -> {});
-    counted(setup).all().dryRun().run(patience);
-    counted(setup).key("k1").dryRun().discard(patience);
+    replayEndedByCount(setup).limit(3).read(patience, letter -> {});
+    replayEndedByCount(setup).all().dryRun().run(patience);
+    replayEndedByCount(setup).key("k1").dryRun().discard(patience);
     for (Setup one : List.of(setup, misspelled)) {
       String reader = ReplayBuilder.reader(one.group);
-      unlessRefused(() -> counted(one).summary(patience));
-      unlessRefused(() -> replay(one).all().dryRun().run(patience));
-      unlessRefused(() -> admin.backlogWithAge(one.dead, reader));
-      unlessRefused(() -> Auditor.audit(admin, Audited.topic(one.dead).groups(reader)));
+      answerOrRefusal(() -> replayEndedByCount(one).summary(patience));
+      answerOrRefusal(() -> newReplay(one).all().dryRun().run(patience));
+      answerOrRefusal(() -> admin.backlogWithAge(one.deadLetterTopic, reader));
+      answerOrRefusal(
+          () -> Auditor.audit(admin, Audited.topic(one.deadLetterTopic).groups(reader)));
     }
 
-    assertEquals(absent, state(misspelled));
-    env().await("the state " + before, () -> before.equals(state(setup)), () -> state(setup));
+    assertEquals(absent, readBrokerState(misspelled));
+    env()
+        .await(
+            "the state " + before,
+            () -> before.equals(readBrokerState(setup)),
+            () -> readBrokerState(setup));
     assertEquals(letters, idsByLane(setup));
   }
 
   /** What the broker has for a group, on both topics. */
-  private static List<Object> state(Setup setup) {
+  private static List<Object> readBrokerState(Setup setup) {
     BrokerAdmin admin = setup.broker.transport().admin();
     String reader = ReplayBuilder.reader(setup.group);
     return List.of(
-        unlessRefused(() -> admin.knowsGroup(setup.dead, reader)),
-        unlessRefused(() -> admin.backlog(setup.dead, reader).messages()),
-        unlessRefused(() -> admin.backlog(setup.topic, setup.group).messages()));
+        answerOrRefusal(() -> admin.knowsGroup(setup.deadLetterTopic, reader)),
+        answerOrRefusal(() -> admin.backlog(setup.deadLetterTopic, reader).messages()),
+        answerOrRefusal(() -> admin.backlog(setup.topic, setup.group).messages()));
   }
 
   private Map<Integer, List<String>> idsByLane(Setup setup) {
     List<Received> letters = new ArrayList<>();
-    assertTrue(counted(setup).read(fixture().patience(), letters::add).complete());
+    assertTrue(replayEndedByCount(setup).read(fixture().patience(), letters::add).complete());
     return letters.stream()
         .collect(
             Collectors.groupingBy(
@@ -460,7 +476,7 @@ public abstract class DeadLetterConformance extends Conformance {
                 Collectors.mapping(Received::id, Collectors.toList())));
   }
 
-  private static Object unlessRefused(Supplier<?> question) {
+  private static Object answerOrRefusal(Supplier<?> question) {
     try {
       return question.get();
     } catch (TransportException failure) {
@@ -475,20 +491,21 @@ public abstract class DeadLetterConformance extends Conformance {
    */
   @Test
   final void lettersThatAnotherMemberHoldsAreNotTakenForNone() {
-    Setup setup = stored(1);
-    SubscriptionSpec spec = new SubscriptionSpec(setup.dead, ReplayBuilder.reader(setup.group), 10);
+    Setup setup = storeDeadLetters(1);
+    SubscriptionSpec spec =
+        new SubscriptionSpec(setup.deadLetterTopic, ReplayBuilder.reader(setup.group), 10);
     try (Subscription holder = setup.broker.transport().subscribe(spec, new IgnoringListener())) {
       env()
           .await("the letter", () -> !holder.poll(1, Duration.ofMillis(100)).isEmpty(), () -> spec);
       if (canBrowse(setup)) {
-        assertEquals(1, summary(setup).letters());
+        assertEquals(1, readCompleteSummary(setup).letters());
       } else {
-        assertFalse(claimsNone(replay(setup).quiet(Duration.ofMillis(100))));
+        assertFalse(isReportedAsEmpty(newReplay(setup).quiet(Duration.ofMillis(100))));
       }
     }
   }
 
-  private static boolean claimsNone(ReplayBuilder letters) {
+  private static boolean isReportedAsEmpty(ReplayBuilder letters) {
     try {
       DeadLetterSummary summary = letters.summary(Duration.ofSeconds(2));
       return summary.complete() && summary.letters() == 0;
@@ -499,67 +516,68 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aDiscardRemovesTheSelectedLettersAndNoOthers() {
-    Setup setup = stored(KEYS * OF_A_KEY);
-    DiscardReport report = replay(setup).reason("price").discard(fixture().patience());
+    Setup setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
+    DiscardReport report = newReplay(setup).reason("price").discard(fixture().patience());
     assertEquals(10, report.discarded());
     assertEquals(10, Set.copyOf(report.ids()).size());
     assertTrue(report.complete(), report::toString);
     assertEquals(
         List.of("20 user #"),
-        summary(setup).causes().stream()
+        readCompleteSummary(setup).causes().stream()
             .map(cause -> cause.letters() + " " + cause.reason())
             .toList());
   }
 
   @Test
   final void aFewOfManyLettersAreChangedWithoutWritingTheOthersAgain() {
-    Setup setup = stored(MANY);
+    Setup setup = storeDeadLetters(MANY_LETTERS);
     boolean inPlace = canBrowse(setup);
-    assertEquals(1, run(replay(setup).ids(Set.of("500"))).replayed());
-    assertEquals(1, replay(setup).ids(Set.of("7")).discard(fixture().patience()).discarded());
+    assertEquals(1, runReplay(newReplay(setup).ids(Set.of("500"))).replayed());
+    assertEquals(1, newReplay(setup).ids(Set.of("7")).discard(fixture().patience()).discarded());
     if (inPlace) {
-      awaitCounted(setup, MANY + 2);
-      assertEquals(MANY - 2, summary(setup).letters());
-      assertTrue(backlog(setup) < MANY + KEYS, "letters were written again");
+      awaitCounted(setup, MANY_LETTERS + 2);
+      assertEquals(MANY_LETTERS - 2, readCompleteSummary(setup).letters());
+      assertTrue(deadLetterBacklog(setup) < MANY_LETTERS + KEYS, "letters were written again");
     }
     Set<String> rest = new HashSet<>();
-    DiscardReport all = counted(setup).all().discard(fixture().patience(), rest::add);
+    DiscardReport all = replayEndedByCount(setup).all().discard(fixture().patience(), rest::add);
     assertTrue(all.complete(), all::toString);
-    assertEquals(MANY - 2, rest.size());
+    assertEquals(MANY_LETTERS - 2, rest.size());
     assertTrue(!rest.contains("500") && !rest.contains("7"));
-    assertEquals(0, summary(setup).letters());
+    assertEquals(0, readCompleteSummary(setup).letters());
   }
 
   @Test
   final void aPoisonMessageAtTheHeadOfEachLaneHoldsNoneBack() {
-    Setup setup = setup();
+    Setup setup = createTopics();
     List<Message> poison = new ArrayList<>();
     List<Message> sound = new ArrayList<>();
     for (int lane = 0; lane < LANES; lane++) {
-      poison.add(Message.to(setup.topic).key(Samples.key("bad", lane, LANES)).text("poison"));
-      for (int i = 0; i < OF_A_KEY; i++) {
-        sound.add(Message.to(setup.topic).key(Samples.key("good" + i, lane, LANES)).text("sound"));
+      poison.add(Message.to(setup.topic).key(Samples.keyInLane("bad", lane, LANES)).text("poison"));
+      for (int i = 0; i < MESSAGES_PER_KEY; i++) {
+        sound.add(
+            Message.to(setup.topic).key(Samples.keyInLane("good" + i, lane, LANES)).text("sound"));
       }
     }
     env().send("shop", poison);
     env().send("shop", sound);
     AtomicInteger handled = new AtomicInteger();
     ReliableConsumer consumer =
-        setup.consumer(
+        setup.startConsumer(
             message -> {
               if (message.text().equals("poison")) {
                 throw new Unprocessable("poison");
               }
               handled.incrementAndGet();
             });
-    close(setup, consumer, LANES, () -> handled.get() >= sound.size());
-    assertEquals(LANES, run(replay(setup).all()).replayed());
+    closeAfterDeadLetters(setup, consumer, LANES, () -> handled.get() >= sound.size());
+    assertEquals(LANES, runReplay(newReplay(setup).all()).replayed());
   }
 
   @Test
   final void aDeadLetterTopicThatDoesNotExistIsNamedAtTheStart() {
-    Setup setup = setup();
-    String nowhere = Environment.name();
+    Setup setup = createTopics();
+    String nowhere = Environment.uniqueName();
     ConsumerBuilder consumer =
         new ConsumerBuilder(setup.broker, setup.topic, setup.group).deadLetters(nowhere);
     TransportException missing =

@@ -34,16 +34,16 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class DedupeStoreConformance {
   private static final int THREADS = 8;
-  private static final int EACH = 40;
+  private static final int CLAIMS_PER_THREAD = 40;
 
   /** A lease that never expires during a test. */
-  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final Duration LONG_LEASE = Duration.ofMinutes(10);
 
   /** A lease that expires during a test. */
-  private static final Duration SHORT = Duration.ofMillis(500);
+  private static final Duration SHORT_LEASE = Duration.ofMillis(500);
 
   /** The difference between two clocks of a machine during a lease. */
-  private static final Duration DRIFT = Duration.ofMillis(50);
+  private static final Duration MAX_CLOCK_DRIFT = Duration.ofMillis(50);
 
   private final String topic = "topic-" + UUID.randomUUID();
 
@@ -58,38 +58,38 @@ public abstract class DedupeStoreConformance {
    */
   protected abstract DedupeStore open(Duration lease);
 
-  private DedupeKey message(String id) {
+  private DedupeKey dedupeKey(String id) {
     return new DedupeKey(topic, "billing", id);
   }
 
-  private Claim claim(DedupeStore store, String id) {
-    return assertInstanceOf(Answer.Mine.class, store.claim(message(id))).claim();
+  private Claim claimOrFail(DedupeStore store, String id) {
+    return assertInstanceOf(Answer.Mine.class, store.claim(dedupeKey(id))).claim();
   }
 
   private void assertBusy(DedupeStore store, String id) {
-    assertInstanceOf(Answer.Busy.class, store.claim(message(id)));
+    assertInstanceOf(Answer.Busy.class, store.claim(dedupeKey(id)));
   }
 
   private void assertDone(DedupeStore store, String id) {
-    assertInstanceOf(Answer.Done.class, store.claim(message(id)));
+    assertInstanceOf(Answer.Done.class, store.claim(dedupeKey(id)));
   }
 
   @Test
   final void messagesWhoseIdsHaveOneBaseAreApart() {
-    DedupeStore store = open(LONG);
+    DedupeStore store = open(LONG_LEASE);
     for (String id : List.of("a", "a~0.0000000000000001", "a~0.0000000000000002")) {
-      assertTrue(store.done(claim(store, id)));
+      assertTrue(store.done(claimOrFail(store, id)));
       assertDone(store, id);
     }
   }
 
   /** Retries until the claim succeeds. */
-  private Claim awaited(DedupeStore store, String id) {
+  private Claim awaitClaim(DedupeStore store, String id) {
     List<Answer> answers = new ArrayList<>();
     Patience.until(
         id + " can be claimed",
         () -> {
-          answers.add(0, store.claim(message(id)));
+          answers.add(0, store.claim(dedupeKey(id)));
           assertFalse(answers.get(0) instanceof Answer.Done, "it was never marked as done");
           return answers.get(0) instanceof Answer.Mine;
         },
@@ -100,97 +100,98 @@ public abstract class DedupeStoreConformance {
   /** Returns when earlier claims with a short lease have expired. */
   private void awaitShortLeases() {
     String marker = "marker-" + UUID.randomUUID();
-    var mine = claim(open(SHORT), marker);
-    assertEquals(message(marker), mine.message());
-    var next = awaited(open(SHORT), marker);
-    assertEquals(message(marker), next.message());
+    var mine = claimOrFail(open(SHORT_LEASE), marker);
+    assertEquals(dedupeKey(marker), mine.message());
+    var next = awaitClaim(open(SHORT_LEASE), marker);
+    assertEquals(dedupeKey(marker), next.message());
   }
 
   @Test
   final void aMessageIsClaimedByOneAtATime() {
-    DedupeStore store = open(LONG);
-    assertEquals(message("m"), claim(store, "m").message());
-    for (DedupeStore other : List.of(store, open(LONG))) {
-      Answer.Busy busy = assertInstanceOf(Answer.Busy.class, other.claim(message("m")));
+    DedupeStore store = open(LONG_LEASE);
+    assertEquals(dedupeKey("m"), claimOrFail(store, "m").message());
+    for (DedupeStore other : List.of(store, open(LONG_LEASE))) {
+      Answer.Busy busy = assertInstanceOf(Answer.Busy.class, other.claim(dedupeKey("m")));
       assertFalse(busy.left().isNegative(), busy::toString);
-      assertTrue(busy.left().compareTo(LONG.plus(DRIFT)) <= 0, busy::toString);
+      assertTrue(busy.left().compareTo(LONG_LEASE.plus(MAX_CLOCK_DRIFT)) <= 0, busy::toString);
     }
   }
 
   @Test
   final void aDoneMessageIsDoneForAllProcesses() {
-    DedupeStore store = open(LONG);
-    assertTrue(store.done(claim(store, "m")));
+    DedupeStore store = open(LONG_LEASE);
+    assertTrue(store.done(claimOrFail(store, "m")));
     assertDone(store, "m");
-    assertDone(open(LONG), "m");
+    assertDone(open(LONG_LEASE), "m");
   }
 
   @Test
   final void doneOnceMoreAnswersTheSame() {
-    DedupeStore store = open(LONG);
-    Claim claim = claim(store, "m");
+    DedupeStore store = open(LONG_LEASE);
+    Claim claim = claimOrFail(store, "m");
     assertTrue(store.done(claim));
     assertTrue(store.done(claim));
-    assertTrue(open(LONG).done(claim));
+    assertTrue(open(LONG_LEASE).done(claim));
   }
 
   @Test
   final void doneIsNotForgottenWithItsLease() {
-    DedupeStore store = open(SHORT);
-    assertTrue(store.done(claim(store, "m")));
+    DedupeStore store = open(SHORT_LEASE);
+    assertTrue(store.done(claimOrFail(store, "m")));
     awaitShortLeases();
     assertDone(store, "m");
-    assertDone(open(SHORT), "m");
+    assertDone(open(SHORT_LEASE), "m");
   }
 
   @Test
   final void aReleasedMessageCanBeClaimedAtOnce() {
-    DedupeStore store = open(LONG);
-    Claim first = claim(store, "m");
+    DedupeStore store = open(LONG_LEASE);
+    Claim first = claimOrFail(store, "m");
     store.release(first);
-    Claim second = claim(open(LONG), "m");
+    Claim second = claimOrFail(open(LONG_LEASE), "m");
     assertNotEquals(first.token(), second.token());
   }
 
   @Test
   final void aClaimEndsWithItsLeaseAndNotBefore() {
-    Claim lasting = claim(open(LONG), "lasting");
+    Claim lasting = claimOrFail(open(LONG_LEASE), "lasting");
     long begun = System.nanoTime();
-    Claim first = claim(open(SHORT), "m");
-    Claim second = awaited(open(LONG), "m");
+    Claim first = claimOrFail(open(SHORT_LEASE), "m");
+    Claim second = awaitClaim(open(LONG_LEASE), "m");
     Duration passed = Duration.ofNanos(System.nanoTime() - begun);
-    assertTrue(passed.plus(DRIFT).compareTo(SHORT) >= 0, () -> "it ended after " + passed);
+    assertTrue(
+        passed.plus(MAX_CLOCK_DRIFT).compareTo(SHORT_LEASE) >= 0, () -> "it ended after " + passed);
     assertNotEquals(first.token(), second.token());
-    assertBusy(open(SHORT), "m");
-    assertBusy(open(SHORT), lasting.message().messageId());
+    assertBusy(open(SHORT_LEASE), "m");
+    assertBusy(open(SHORT_LEASE), lasting.message().messageId());
   }
 
   @Test
   final void aClaimThatIsExtendedLasts() {
-    Claim claim = claim(open(SHORT), "m");
+    Claim claim = claimOrFail(open(SHORT_LEASE), "m");
     awaitShortLeases();
-    open(LONG).extend(List.of(claim));
-    assertBusy(open(SHORT), "m");
+    open(LONG_LEASE).extend(List.of(claim));
+    assertBusy(open(SHORT_LEASE), "m");
   }
 
   @Test
   final void severalAreExtendedAtOnceAndNoOthers() {
-    DedupeStore store = open(SHORT);
-    List<Claim> claims = List.of(claim(store, "b"), claim(store, "c"));
+    DedupeStore store = open(SHORT_LEASE);
+    List<Claim> claims = List.of(claimOrFail(store, "b"), claimOrFail(store, "c"));
     // Claimed last, so that the others' first leases end before its own.
-    Claim other = claim(store, "a");
-    open(LONG).extend(claims);
-    assertNotEquals(other.token(), awaited(open(LONG), "a").token());
+    Claim other = claimOrFail(store, "a");
+    open(LONG_LEASE).extend(claims);
+    assertNotEquals(other.token(), awaitClaim(open(LONG_LEASE), "a").token());
     assertBusy(store, "b");
     assertBusy(store, "c");
   }
 
   @Test
   final void aClaimThatAnotherOneFollowedChangesNothing() {
-    DedupeStore late = open(SHORT);
-    Claim over = claim(late, "m");
-    DedupeStore store = open(LONG);
-    Claim holds = awaited(store, "m");
+    DedupeStore late = open(SHORT_LEASE);
+    Claim over = claimOrFail(late, "m");
+    DedupeStore store = open(LONG_LEASE);
+    Claim holds = awaitClaim(store, "m");
     late.extend(List.of(over));
     assertFalse(late.done(over), "another one may have handled it");
     assertBusy(store, "m");
@@ -205,10 +206,10 @@ public abstract class DedupeStoreConformance {
 
   @Test
   final void aClaimThatWasReleasedChangesNothingAnyMore() {
-    DedupeStore store = open(LONG);
-    Claim first = claim(store, "m");
+    DedupeStore store = open(LONG_LEASE);
+    Claim first = claimOrFail(store, "m");
     store.release(first);
-    Claim second = claim(store, "m");
+    Claim second = claimOrFail(store, "m");
     store.release(first);
     assertBusy(store, "m");
     assertFalse(store.done(first));
@@ -218,8 +219,8 @@ public abstract class DedupeStoreConformance {
 
   @Test
   final void anExpiredClaimIsValidUntilTheNextClaim() {
-    DedupeStore store = open(SHORT);
-    Claim claim = claim(store, "m");
+    DedupeStore store = open(SHORT_LEASE);
+    Claim claim = claimOrFail(store, "m");
     awaitShortLeases();
     assertTrue(store.done(claim), "there was no other claim");
     assertDone(store, "m");
@@ -227,8 +228,8 @@ public abstract class DedupeStoreConformance {
 
   @Test
   final void aDoneMessageIsNeitherReleasedNorExtended() {
-    DedupeStore store = open(SHORT);
-    Claim claim = claim(store, "m");
+    DedupeStore store = open(SHORT_LEASE);
+    Claim claim = claimOrFail(store, "m");
     assertTrue(store.done(claim));
     store.release(claim);
     assertDone(store, "m");
@@ -240,8 +241,8 @@ public abstract class DedupeStoreConformance {
 
   @Test
   final void completingAnUnknownMessageMarksItDoneAndInDoubt() {
-    DedupeStore store = open(LONG);
-    Claim claim = claim(store, "m");
+    DedupeStore store = open(LONG_LEASE);
+    Claim claim = claimOrFail(store, "m");
     store.release(claim); // as if the store had forgotten the claim
     assertFalse(store.done(claim), "another claim may have existed meanwhile");
     assertDone(store, "m");
@@ -249,20 +250,20 @@ public abstract class DedupeStoreConformance {
 
   @Test
   final void releasingOrExtendingAnUnknownMessageHasNoEffect() {
-    DedupeStore store = open(LONG);
-    Claim claim = claim(store, "m");
+    DedupeStore store = open(LONG_LEASE);
+    Claim claim = claimOrFail(store, "m");
     store.release(claim);
     store.release(claim);
     store.extend(List.of(claim));
     store.extend(List.of());
-    assertEquals(message("m"), claim(store, "m").message());
+    assertEquals(dedupeKey("m"), claimOrFail(store, "m").message());
   }
 
   @Test
   final void eachMessageOfEachGroupAndTopicIsClaimedForItself() {
-    DedupeStore store = open(LONG);
-    assertTrue(store.done(claim(store, "m")));
-    assertEquals(message("M"), claim(store, "M").message());
+    DedupeStore store = open(LONG_LEASE);
+    assertTrue(store.done(claimOrFail(store, "m")));
+    assertEquals(dedupeKey("M"), claimOrFail(store, "M").message());
     DedupeKey otherGroup = new DedupeKey(topic, "shipping", "m");
     assertInstanceOf(Answer.Mine.class, store.claim(otherGroup));
     DedupeKey otherTopic = new DedupeKey(topic + "-2", "billing", "m");
@@ -271,38 +272,39 @@ public abstract class DedupeStoreConformance {
 
   @Test
   final void idsMayBeLongAndOfAnyLetters() {
-    DedupeStore store = open(LONG);
+    DedupeStore store = open(LONG_LEASE);
     String odd = "orders/3/17 'quoted' \"twice\"; -- \u00e4\u4e2d \\ % _ {x}";
     String longOne = odd + "x".repeat(200);
     for (String id : List.of(odd, longOne, longOne + "x")) {
-      Claim claim = claim(store, id);
-      assertBusy(open(LONG), id);
+      Claim claim = claimOrFail(store, id);
+      assertBusy(open(LONG_LEASE), id);
       assertTrue(store.done(claim));
-      assertDone(open(LONG), id);
+      assertDone(open(LONG_LEASE), id);
     }
   }
 
   @Test
   final void ofThreadsAndProcessesAtOnceOneGetsTheClaim() throws Exception {
-    List<DedupeStore> stores = List.of(open(LONG), open(LONG));
-    List<String> all = Concurrently.collect(THREADS, thread -> claimed(stores.get(thread % 2)));
+    List<DedupeStore> stores = List.of(open(LONG_LEASE), open(LONG_LEASE));
+    List<String> all =
+        Concurrently.collect(THREADS, thread -> claimAvailableIds(stores.get(thread % 2)));
     assertEquals(
-        IntStream.range(0, EACH).mapToObj(i -> "m" + i).sorted().toList(),
+        IntStream.range(0, CLAIMS_PER_THREAD).mapToObj(i -> "m" + i).sorted().toList(),
         all.stream().sorted().toList());
   }
 
-  private List<String> claimed(DedupeStore store) {
-    return IntStream.range(0, EACH)
+  private List<String> claimAvailableIds(DedupeStore store) {
+    return IntStream.range(0, CLAIMS_PER_THREAD)
         .mapToObj(i -> "m" + i)
-        .filter(id -> store.claim(message(id)) instanceof Answer.Mine)
+        .filter(id -> store.claim(dedupeKey(id)) instanceof Answer.Mine)
         .toList();
   }
 
   @Test
   final void itSaysForHowLongAndWhere() {
-    DedupeStore store = open(SHORT);
-    assertEquals(SHORT, store.lease());
-    assertTrue(store.remembers().compareTo(SHORT) > 0, () -> "" + store.remembers());
+    DedupeStore store = open(SHORT_LEASE);
+    assertEquals(SHORT_LEASE, store.lease());
+    assertTrue(store.remembers().compareTo(SHORT_LEASE) > 0, () -> "" + store.remembers());
     assertFalse(store.memory().isBlank());
   }
 }

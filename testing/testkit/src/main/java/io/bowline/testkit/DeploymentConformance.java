@@ -38,19 +38,19 @@ public abstract class DeploymentConformance extends Conformance {
   @Test
   @Tag("long")
   final void membersThatCloseInAStableGroupHandOverCleanly() {
-    check("in a stable group", RollingDeployment::replaceOldestInStableGroup);
+    assertCleanHandover("in a stable group", RollingDeployment::replaceOldestInStableGroup);
   }
 
   @Test
   final void membersThatCloseDuringARebalanceHandOverCleanly() {
-    check("during a rebalance", RollingDeployment::replaceOldestDuringRebalance);
+    assertCleanHandover("during a rebalance", RollingDeployment::replaceOldestDuringRebalance);
   }
 
-  private void check(String when, Consumer<RollingDeployment> replacement) {
+  private void assertCleanHandover(String when, Consumer<RollingDeployment> replacement) {
     Optional<Proxied> proxied = fixture().proxied();
     assumeTrue(proxied.isPresent(), "this broker has no proxy");
     Proxied link = proxied.orElseThrow();
-    env().atEnd(link.proxy()::forward);
+    env().addCleanup(link.proxy()::forward);
     link.proxy().latency(ROUND_TRIP.dividedBy(2));
 
     RollingDeployment deployment = new RollingDeployment(env(), fixture().config(), link.address());
@@ -64,7 +64,9 @@ public abstract class DeploymentConformance extends Conformance {
     assertEquals(List.of(), log.outOfOrder(), "out of order");
     assertEquals(
         List.of(),
-        redeliversFromFirstUnacknowledged() ? log.repeatedAfterAllOlderOnes() : log.repeated(),
+        redeliversFromFirstUnacknowledged()
+            ? log.repeatedAfterAllOlderOnes()
+            : log.repeatedNumbers(),
         "repeated, although their acknowledgements could have reached the broker");
   }
 }

@@ -12,15 +12,15 @@ public final class Disclosure {
   /** The texts of an exception, its causes and its suppressed exceptions, one per line. */
   public static String of(Throwable failure) {
     StringBuilder texts = new StringBuilder();
-    collect(failure, texts, Collections.newSetFromMap(new IdentityHashMap<>()));
+    appendTexts(failure, texts, Collections.newSetFromMap(new IdentityHashMap<>()));
     return texts.toString();
   }
 
-  private static void collect(Throwable failure, StringBuilder texts, Set<Throwable> seen) {
+  private static void appendTexts(Throwable failure, StringBuilder texts, Set<Throwable> seen) {
     for (Throwable at = failure; at != null && seen.add(at); at = at.getCause()) {
       texts.append(at).append('\n');
       for (Throwable suppressed : at.getSuppressed()) {
-        collect(suppressed, texts, seen);
+        appendTexts(suppressed, texts, seen);
       }
     }
   }

@@ -57,11 +57,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 public abstract class EffectsOnceConformance<T> {
   private static final int THREADS = 8;
   private static final int MESSAGES = 40;
-  private static final int COPIES = 3;
-  private static final int MOST_TRIES = 200;
+  private static final int COPIES_PER_MESSAGE = 3;
+  private static final int MAX_TRIES = 200;
 
   private final String topic = "topic-" + UUID.randomUUID();
-  private final AtomicInteger calls = new AtomicInteger();
+  private final AtomicInteger handlerCalls = new AtomicInteger();
 
   /** For subclasses. */
   protected EffectsOnceConformance() {}
@@ -92,33 +92,33 @@ public abstract class EffectsOnceConformance<T> {
     return OptionalLong.empty();
   }
 
-  final Handler billing(InTransaction<T> work) {
+  final Handler billingHandler(InTransaction<T> work) {
     return inboxHandler("billing", work);
   }
 
   final Received message(String id) {
-    return InboxMessages.stamped(topic, "key", id);
+    return InboxMessages.withStamp(topic, "key", id);
   }
 
   /** The normal effect: a row for the message. */
-  final void deduct(Received message, T transaction) throws Exception {
-    calls.incrementAndGet();
-    writeEffect(transaction, effect(message));
+  final void applyEffect(Received message, T transaction) throws Exception {
+    handlerCalls.incrementAndGet();
+    writeEffect(transaction, effectName(message));
   }
 
   /** A name for the effect of a message that no database treats as equal to another one. */
-  private static String effect(Received message) {
-    return message.topic() + " " + UUID.nameUUIDFromBytes(InboxMessages.bytes(message.id()));
+  private static String effectName(Received message) {
+    return message.topic() + " " + UUID.nameUUIDFromBytes(InboxMessages.utf8Bytes(message.id()));
   }
 
-  final int effects(Received message) throws Exception {
-    return committedEffects(effect(message));
+  final int countEffects(Received message) throws Exception {
+    return committedEffects(effectName(message));
   }
 
   /** Retries like a consumer with unlimited attempts. */
-  static void handle(Handler handler, Received message) throws Exception {
+  static void handleWithRetries(Handler handler, Received message) throws Exception {
     Exception last = null;
-    for (int attempt = 0; attempt < MOST_TRIES; attempt++) {
+    for (int attempt = 0; attempt < MAX_TRIES; attempt++) {
       try {
         handler.handle(message);
         return;
@@ -126,77 +126,77 @@ public abstract class EffectsOnceConformance<T> {
         last = failure;
       }
     }
-    throw new AssertionError("It failed " + MOST_TRIES + " times", last);
+    throw new AssertionError("It failed " + MAX_TRIES + " times", last);
   }
 
   @Test
   final void anEffectHappensOnceHoweverOftenItsMessageComes() throws Exception {
-    Handler handler = billing(this::deduct);
+    Handler handler = billingHandler(this::applyEffect);
     for (int delivery = 0; delivery < 3; delivery++) {
       handler.handle(message("m"));
-      assertEquals(1, effects(message("m")));
+      assertEquals(1, countEffects(message("m")));
     }
-    assertEquals(1, calls.get());
+    assertEquals(1, handlerCalls.get());
   }
 
   @Test
   final void theNextProcessSkipsProcessedMessages() throws Exception {
-    billing(this::deduct).handle(message("m"));
-    billing(this::deduct).handle(message("m"));
-    assertEquals(1, effects(message("m")));
+    billingHandler(this::applyEffect).handle(message("m"));
+    billingHandler(this::applyEffect).handle(message("m"));
+    assertEquals(1, countEffects(message("m")));
   }
 
   @Test
   final void anExceptionOfTheEffectPropagatesAndRollsBack() throws Exception {
     IllegalStateException thrown = new IllegalStateException("a test");
     Handler failing =
-        billing(
+        billingHandler(
             (message, transaction) -> {
-              deduct(message, transaction);
+              applyEffect(message, transaction);
               throw thrown;
             });
     assertSame(
         thrown, assertThrows(IllegalStateException.class, () -> failing.handle(message("m"))));
-    assertEquals(0, effects(message("m")));
-    billing(this::deduct).handle(message("m"));
-    assertEquals(1, effects(message("m")), "it was not done before");
+    assertEquals(0, countEffects(message("m")));
+    billingHandler(this::applyEffect).handle(message("m"));
+    assertEquals(1, countEffects(message("m")), "it was not done before");
   }
 
   @Test
   final void anUnprocessableMessageIsReportedAsUnprocessable() throws Exception {
     Unprocessable thrown = new Unprocessable("a test");
     Handler failing =
-        billing(
+        billingHandler(
             (message, transaction) -> {
               throw thrown;
             });
     assertSame(thrown, assertThrows(Unprocessable.class, () -> failing.handle(message("m"))));
     // The message comes again, as after a replay.
-    handle(billing(this::deduct), message("m"));
-    assertEquals(1, effects(message("m")));
+    handleWithRetries(billingHandler(this::applyEffect), message("m"));
+    assertEquals(1, countEffects(message("m")));
   }
 
   @Test
   final void messagesOfOneKeyAreDistinguished() throws Exception {
-    Handler handler = billing(this::deduct);
+    Handler handler = billingHandler(this::applyEffect);
     handler.handle(message("m1"));
     handler.handle(message("m2"));
-    assertEquals(1, effects(message("m2")));
+    assertEquals(1, countEffects(message("m2")));
   }
 
   @Test
   final void groupsAndTopicsKnowNothingOfEachOther() throws Exception {
-    billing(this::deduct).handle(message("m"));
-    inboxHandler("shipping", this::deduct).handle(message("m"));
-    assertEquals(2, effects(message("m")));
-    Received elsewhere = InboxMessages.stamped(topic + "-2", "key", "m");
-    billing(this::deduct).handle(elsewhere);
-    assertEquals(1, effects(elsewhere));
+    billingHandler(this::applyEffect).handle(message("m"));
+    inboxHandler("shipping", this::applyEffect).handle(message("m"));
+    assertEquals(2, countEffects(message("m")));
+    Received elsewhere = InboxMessages.withStamp(topic + "-2", "key", "m");
+    billingHandler(this::applyEffect).handle(elsewhere);
+    assertEquals(1, countEffects(elsewhere));
   }
 
   @Test
   final void idsMayBeLongAndOfAnyLetters() throws Exception {
-    Handler handler = billing(this::deduct);
+    Handler handler = billingHandler(this::applyEffect);
     String longOne = "m 'quoted' \u00e4\u4e2d\ud83e\uded8 \\ % _" + "x".repeat(300);
     List<String> ids =
         List.of(
@@ -204,77 +204,78 @@ public abstract class EffectsOnceConformance<T> {
     for (String id : ids) {
       handler.handle(message(id));
       handler.handle(message(id));
-      assertEquals(1, effects(message(id)), id);
+      assertEquals(1, countEffects(message(id)), id);
     }
   }
 
   @Test
   final void aMessageWithoutStampIsKnownByTheBrokersId() throws Exception {
-    Handler handler = billing(this::deduct);
+    Handler handler = billingHandler(this::applyEffect);
     for (String id : List.of(topic + "/0/1", topic + "/0/1", topic + "/0/2")) {
-      handler.handle(InboxMessages.plain(topic, id));
+      handler.handle(InboxMessages.withoutStamp(topic, id));
     }
-    assertEquals(1, effects(InboxMessages.plain(topic, topic + "/0/1")));
-    assertEquals(1, effects(InboxMessages.plain(topic, topic + "/0/2")));
+    assertEquals(1, countEffects(InboxMessages.withoutStamp(topic, topic + "/0/1")));
+    assertEquals(1, countEffects(InboxMessages.withoutStamp(topic, topic + "/0/2")));
   }
 
   @Test
   final void aMessageThatComesTwiceAtOnceTakesEffectOnce() throws Exception {
-    twiceAtOnce(false);
-    assertEquals(1, calls.get(), "calls of the handler");
+    deliverTwiceConcurrently(false);
+    assertEquals(1, handlerCalls.get(), "calls of the handler");
   }
 
   @Test
   final void ifTheFirstOfTwoFailsTheOtherDoesTheWork() throws Exception {
-    twiceAtOnce(true);
+    deliverTwiceConcurrently(true);
   }
 
-  private void twiceAtOnce(boolean firstFails) throws Exception {
+  private void deliverTwiceConcurrently(boolean firstFails) throws Exception {
     CountDownLatch inside = new CountDownLatch(1);
     CountDownLatch proceed = new CountDownLatch(1);
     Handler first =
-        billing(
+        billingHandler(
             (message, transaction) -> {
-              deduct(message, transaction);
+              applyEffect(message, transaction);
               inside.countDown();
               assertTrue(proceed.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
               if (firstFails) {
                 throw new IllegalStateException("a test");
               }
             });
-    Handler second = billing(this::deduct);
+    Handler second = billingHandler(this::applyEffect);
     CountDownLatch begun = new CountDownLatch(1);
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try {
-      Future<?> one = threads.submit(() -> called(first, message("m")));
+      Future<?> one = threads.submit(() -> callHandler(first, message("m")));
       assertTrue(inside.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
       Future<?> other =
           threads.submit(
               () -> {
                 begun.countDown();
-                return called(second, message("m"));
+                return callHandler(second, message("m"));
               });
       assertTrue(begun.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
-      assertFalse(returnsWithin(other), "it was acknowledged before its effect was committed");
+      assertFalse(
+          returnsWithinOneSecond(other), "it was acknowledged before its effect was committed");
       proceed.countDown();
-      assertEquals(!firstFails, returns(one));
-      if (!returns(other)) {
-        handle(billing(this::deduct), message("m"));
+      assertEquals(!firstFails, awaitNormalReturn(one));
+      if (!awaitNormalReturn(other)) {
+        handleWithRetries(billingHandler(this::applyEffect), message("m"));
       }
-      assertEquals(1, effects(message("m")));
+      assertEquals(1, countEffects(message("m")));
     } finally {
       proceed.countDown();
       threads.shutdownNow();
     }
   }
 
-  private static boolean called(Handler handler, Received message) throws Exception {
+  private static boolean callHandler(Handler handler, Received message) throws Exception {
     handler.handle(message);
     return true;
   }
 
   /** Whether the handler returned; an inbox may also throw, so that the message is redelivered. */
-  private static boolean returns(Future<?> call) throws InterruptedException {
+  private static boolean awaitNormalReturn(Future<?> call) throws InterruptedException {
     try {
       call.get();
       return true;
@@ -284,7 +285,7 @@ public abstract class EffectsOnceConformance<T> {
   }
 
   /** Whether the call returns normally within a second. */
-  private static boolean returnsWithin(Future<?> call) throws InterruptedException {
+  private static boolean returnsWithinOneSecond(Future<?> call) throws InterruptedException {
     try {
       call.get(1, TimeUnit.SECONDS);
       return true;
@@ -297,7 +298,7 @@ public abstract class EffectsOnceConformance<T> {
   final void copiesThatComeAtOnceAndFailAtRandomTakeEffectOnce() throws Exception {
     long seed = Seed.value();
     List<Received> copies = new ArrayList<>();
-    for (int i = 0; i < MESSAGES * COPIES; i++) {
+    for (int i = 0; i < MESSAGES * COPIES_PER_MESSAGE; i++) {
       copies.add(message("m" + i % MESSAGES));
     }
     Random seeds = new Random(seed);
@@ -309,11 +310,12 @@ public abstract class EffectsOnceConformance<T> {
         thread -> {
           for (int i = thread; i < copies.size(); i += THREADS) {
             Random random = new Random(ofCopies[i]);
-            handle(billing((message, c) -> failAtRandom(message, c, random)), copies.get(i));
+            handleWithRetries(
+                billingHandler((message, c) -> failAtRandom(message, c, random)), copies.get(i));
           }
         });
     for (int i = 0; i < MESSAGES; i++) {
-      assertEquals(1, effects(message("m" + i)), "seed " + seed);
+      assertEquals(1, countEffects(message("m" + i)), "seed " + seed);
     }
   }
 
@@ -324,7 +326,7 @@ public abstract class EffectsOnceConformance<T> {
     if (draw < 2) {
       throw new IllegalStateException("before");
     }
-    deduct(message, transaction);
+    applyEffect(message, transaction);
     if (draw < 4) {
       throw new IllegalStateException("after");
     }
@@ -333,7 +335,7 @@ public abstract class EffectsOnceConformance<T> {
   @Test
   final void tenTimesTheHistoryCostsAtMostHalfAsMuchAgain() throws Exception {
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
-    Handler handler = billing((message, transaction) -> {});
+    Handler handler = billingHandler((message, transaction) -> {});
     handleRange(handler, 0, 20);
     long young = readsOfMessages(handler, 20);
 
@@ -353,7 +355,7 @@ public abstract class EffectsOnceConformance<T> {
 
   private void handleRange(Handler handler, int from, int to) throws Exception {
     for (int i = from; i < to; i++) {
-      handle(handler, message("m" + i));
+      handleWithRetries(handler, message("m" + i));
     }
   }
 }

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(Seed.class)
 abstract class FaultConformance extends Conformance {
-  private final List<Runnable> endings = new ArrayList<>();
+  private final List<Runnable> pendingHeals = new ArrayList<>();
   private final long seed = Seed.value();
 
   @AfterEach
-  final void heal() {
-    endings.forEach(Runnable::run);
-    endings.clear();
+  final void healAllFaults() {
+    pendingHeals.forEach(Runnable::run);
+    pendingHeals.clear();
     fixture().proxied().ifPresent(way -> way.proxy().forward());
   }
 
@@ -36,49 +36,49 @@ abstract class FaultConformance extends Conformance {
   }
 
   /** Whether the tests run with their full counts and durations: {@code -Dbowline.long=true}. */
-  static boolean isLong() {
+  static boolean isLongRun() {
     return Boolean.getBoolean("bowline.long");
   }
 
   /** The speed factor: 1, and more in the tests of the kits. */
-  int haste() {
+  int speedFactor() {
     return 1;
   }
 
   /** The length of a fault that every send must survive: 2 s. */
-  final Duration aWhile() {
-    return Duration.ofSeconds(2).dividedBy(haste());
+  final Duration faultDuration() {
+    return Duration.ofSeconds(2).dividedBy(speedFactor());
   }
 
   /**
    * Returns a fault that is healed at the end of the test at the latest. Skips the test if the
    * fixture cannot cause it.
    */
-  final BrokerFault fault(FaultKind kind) {
+  final BrokerFault faultOrSkip(FaultKind kind) {
     BrokerFault fault = fixture().fault(kind).orElse(null);
     Assumptions.assumeTrue(fault != null, () -> kind + " cannot be had of this broker");
-    return healedAtLast(Objects.requireNonNull(fault));
+    return withHealAtTestEnd(Objects.requireNonNull(fault));
   }
 
-  final BrokerFault healedAtLast(BrokerFault fault) {
+  final BrokerFault withHealAtTestEnd(BrokerFault fault) {
     Runnable ending = fault::heal;
     return BrokerFault.of(
         () -> {
-          endings.add(ending);
+          pendingHeals.add(ending);
           fault.strike();
         },
         () -> {
-          endings.remove(ending);
+          pendingHeals.remove(ending);
           fault.heal();
         });
   }
 
-  final void last(Duration time) {
+  final void letTimePass(Duration time) {
     env().holdsWithin(time, () -> false);
   }
 
   /** The configuration, with the proxy's address if there is one. */
-  final TransportConfig throughProxy() {
+  final TransportConfig configThroughProxy() {
     TransportConfig direct = fixture().config();
     return fixture()
         .proxied()

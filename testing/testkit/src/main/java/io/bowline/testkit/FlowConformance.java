@@ -53,11 +53,11 @@ public abstract class FlowConformance extends Conformance {
   private static final int LANES = 4;
   private static final int MESSAGES = 24;
   private static final int KEYS = 6;
-  private static final int FAILURES = 5;
-  private static final Numbered NUMBERED = new Numbered(KEYS);
+  private static final int FAILURES_TO_OPEN_CIRCUIT = 5;
+  private static final Numbered NUMBERED_MESSAGES = new Numbered(KEYS);
 
   /** The backlog counts as high above 10 messages, and as low again at none. */
-  private static final BacklogPolicy POLICY = BacklogPolicy.above(10).below(0);
+  private static final BacklogPolicy BACKLOG_POLICY = BacklogPolicy.above(10).below(0);
 
   /** For subclasses. */
   protected FlowConformance() {}
@@ -67,50 +67,50 @@ public abstract class FlowConformance extends Conformance {
       Connected broker,
       String topic,
       String group,
-      String dead,
+      String deadLetterTopic,
       SimpleMeterRegistry registry,
-      Queue<String> begun,
-      Queue<String> handled) {
+      Queue<String> startedTexts,
+      Queue<String> handledTexts) {
 
-    ConsumerBuilder consumer() {
-      return new ConsumerBuilder(broker, topic, group).deadLetters(dead);
+    ConsumerBuilder consumerBuilder() {
+      return new ConsumerBuilder(broker, topic, group).deadLetters(deadLetterTopic);
     }
 
     /** Waits until the gate is open. */
     void handle(Received message, CountDownLatch gate) throws InterruptedException {
-      begun.add(message.text());
+      startedTexts.add(message.text());
       gate.await();
-      handled.add(message.text());
+      handledTexts.add(message.text());
     }
 
-    double lanes(String change) {
+    double laneChangeCount(String change) {
       return registry.get("bowline.consumer.lanes").tag("change", change).counter().count();
     }
 
-    double held() {
+    double heldCount() {
       return registry.get("bowline.consumer.held.messages").gauge().value();
     }
 
-    double died() {
+    double deadLetteredCount() {
       return registry.get("bowline.consumer.deadlettered").counter().count();
     }
 
-    double shed() {
+    double shedCount() {
       return registry.get("bowline.consumer.shed").counter().count();
     }
 
     /** The messages that were acknowledged: handled or shed. */
-    double ended() {
-      return registry.get("bowline.consumer.acknowledged").counter().count() + shed();
+    double handledOrShedCount() {
+      return registry.get("bowline.consumer.acknowledged").counter().count() + shedCount();
     }
 
-    long deadLetters() {
-      return broker.transport().admin().backlog(dead, group).messages();
+    long deadLetterBacklog() {
+      return broker.transport().admin().backlog(deadLetterTopic, group).messages();
     }
   }
 
-  private Setup setup() {
-    String topic = Environment.name();
+  private Setup createTopics() {
+    String topic = Environment.uniqueName();
     String group = topic + "-g";
     String dead = topic + "-dead";
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -127,12 +127,16 @@ public abstract class FlowConformance extends Conformance {
         new ConcurrentLinkedQueue<>());
   }
 
-  private void send(Setup setup, int from, int to) {
-    env().send("shop", NUMBERED.messages(setup.topic, from, to));
+  private void sendNumbered(Setup setup, int from, int to) {
+    env().send("shop", NUMBERED_MESSAGES.messages(setup.topic, from, to));
   }
 
   private void awaitHandled(Setup setup, int count) {
-    env().await(count + " to be handled", () -> setup.handled.size() >= count, () -> setup.handled);
+    env()
+        .await(
+            count + " to be handled",
+            () -> setup.handledTexts.size() >= count,
+            () -> setup.handledTexts);
   }
 
   private void awaitStatus(ReliableConsumer consumer, Status status) {
@@ -147,46 +151,53 @@ public abstract class FlowConformance extends Conformance {
     DrainReport report = consumer.close(fixture().patience());
     assertEquals(MESSAGES, report.settled(), report::toString);
     assertEachOnceInOrder(setup);
-    assertEquals(0, setup.deadLetters(), "dead letters");
+    assertEquals(0, setup.deadLetterBacklog(), "dead letters");
   }
 
   private static void assertEachOnceInOrder(Setup setup) {
-    List<Integer> numbers = setup.handled.stream().map(Integer::valueOf).toList();
+    List<Integer> numbers = setup.handledTexts.stream().map(Integer::valueOf).toList();
     assertEquals(IntStream.range(0, MESSAGES).boxed().toList(), numbers.stream().sorted().toList());
-    NUMBERED.assertInOrder(setup.handled);
+    NUMBERED_MESSAGES.assertInOrder(setup.handledTexts);
   }
 
   @Test
   final void aPausedMemberKeepsItsLanesPastItsLeaseAndLosesNothing() {
-    Setup setup = setup();
+    Setup setup = createTopics();
     CountDownLatch first = new CountDownLatch(1);
-    send(setup, 0, MESSAGES / 2);
-    ConsumerBuilder builder = setup.consumer().concurrency(1);
+    sendNumbered(setup, 0, MESSAGES / 2);
+    ConsumerBuilder builder = setup.consumerBuilder().concurrency(1);
     try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, first))) {
-      env().await("one at work", () -> setup.begun.size() == 1 && setup.held() > 1, setup::held);
+      env()
+          .await(
+              "one at work",
+              () -> setup.startedTexts.size() == 1 && setup.heldCount() > 1,
+              setup::heldCount);
       consumer.pause("the till is counted");
       first.countDown();
       awaitHandled(setup, 1);
-      send(setup, MESSAGES / 2, MESSAGES);
+      sendNumbered(setup, MESSAGES / 2, MESSAGES);
       Duration longer = fixture().lease().multipliedBy(3).dividedBy(2);
-      boolean more = env().holdsWithin(longer, () -> setup.handled.size() > 1);
-      assertFalse(more, () -> "handled in a pause: " + setup.handled);
+      boolean more = env().holdsWithin(longer, () -> setup.handledTexts.size() > 1);
+      assertFalse(more, () -> "handled in a pause: " + setup.handledTexts);
       assertEquals(Status.DEGRADED, consumer.health().status());
       consumer.resume();
       awaitHandled(setup, MESSAGES);
       awaitStatus(consumer, Status.UP);
-      assertEquals(0, setup.lanes("lost") + setup.lanes("revoked"), "lanes that went away");
+      assertEquals(
+          0,
+          setup.laneChangeCount("lost") + setup.laneChangeCount("revoked"),
+          "lanes that went away");
       assertAllHandledOnce(setup, consumer);
     }
   }
 
   @Test
   final void aHandlerThatHangsIsStuckAndUpAgainOnceItReturns() {
-    Setup setup = setup();
+    Setup setup = createTopics();
     CountDownLatch answer = new CountDownLatch(1);
     CountDownLatch none = new CountDownLatch(0);
-    send(setup, 0, MESSAGES);
-    ConsumerBuilder builder = setup.consumer().stuckAfter(soon().dividedBy(2));
+    sendNumbered(setup, 0, MESSAGES);
+    ConsumerBuilder builder = setup.consumerBuilder().stuckAfter(shortTimeout().dividedBy(2));
     try (ReliableConsumer consumer =
         builder.start(
             message -> setup.handle(message, message.text().equals("0") ? answer : none))) {
@@ -206,17 +217,19 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void aCircuitThatOpensSpendsNothingAndAllIsHandledOnceItCloses() {
-    Setup setup = setup();
+    Setup setup = createTopics();
     AtomicBoolean down = new AtomicBoolean(true);
-    send(setup, 0, MESSAGES);
+    sendNumbered(setup, 0, MESSAGES);
     // Without a circuit breaker, each message would be dead-lettered within half a second.
     ConsumerBuilder builder =
         setup
-            .consumer()
-            .retry(Retry.attempts(FAILURES + 1).backoff(Duration.ofMillis(1), soon().dividedBy(60)))
+            .consumerBuilder()
+            .retry(
+                Retry.attempts(FAILURES_TO_OPEN_CIRCUIT + 1)
+                    .backoff(Duration.ofMillis(1), shortTimeout().dividedBy(60)))
             .circuitBreaker(
-                CircuitBreaker.after(FAILURES)
-                    .backoff(soon().dividedBy(20), soon().dividedBy(5))
+                CircuitBreaker.after(FAILURES_TO_OPEN_CIRCUIT)
+                    .backoff(shortTimeout().dividedBy(20), shortTimeout().dividedBy(5))
                     .on(IOException.class));
     try (ReliableConsumer consumer =
         builder.start(
@@ -224,10 +237,10 @@ public abstract class FlowConformance extends Conformance {
               if (down.get()) {
                 throw new IOException("the till does not answer");
               }
-              setup.handled.add(message.text());
+              setup.handledTexts.add(message.text());
             })) {
       awaitStatus(consumer, Status.DEGRADED);
-      boolean dies = env().holdsWithin(soon(), () -> setup.died() > 0);
+      boolean dies = env().holdsWithin(shortTimeout(), () -> setup.deadLetteredCount() > 0);
       assertFalse(dies, "a message died while what its handler needs was away");
       assertEquals(Status.DEGRADED, consumer.health().status());
       down.set(false);
@@ -239,15 +252,18 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void aBacklogIsSeenAndToldOnceWithAdviceAndOnceMoreWhenItIsDrained() {
-    Setup setup = setup();
+    Setup setup = createTopics();
     CountDownLatch gate = new CountDownLatch(1);
     Queue<BacklogAlert> alerts = new ConcurrentLinkedQueue<>();
     ConsumerBuilder builder =
-        setup.consumer().lagEvery(soon().dividedBy(30)).onBacklog(POLICY, alerts::add);
+        setup
+            .consumerBuilder()
+            .lagEvery(shortTimeout().dividedBy(30))
+            .onBacklog(BACKLOG_POLICY, alerts::add);
     try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, gate))) {
-      awaitLeft(consumer, 0);
-      send(setup, 0, MESSAGES);
-      awaitLeft(consumer, MESSAGES);
+      awaitBacklog(consumer, 0);
+      sendNumbered(setup, 0, MESSAGES);
+      awaitBacklog(consumer, MESSAGES);
       env().await("the alert", () -> !alerts.isEmpty(), consumer::backlog);
       BacklogAlert high = alerts.element();
       assertTrue(high.high() && high.backlog().isKnown(), high::toString);
@@ -255,16 +271,16 @@ public abstract class FlowConformance extends Conformance {
       assertTrue(consumer.backlog().held() <= MESSAGES, () -> consumer.backlog().toString());
       gate.countDown();
       awaitHandled(setup, MESSAGES);
-      awaitLeft(consumer, 0);
+      awaitBacklog(consumer, 0);
       env().await("the second alert", () -> alerts.size() > 1, consumer::backlog);
-      boolean more = env().holdsWithin(soon().dividedBy(3), () -> alerts.size() > 2);
+      boolean more = env().holdsWithin(shortTimeout().dividedBy(3), () -> alerts.size() > 2);
       assertFalse(more, alerts::toString);
       assertEquals(List.of(true, false), alerts.stream().map(BacklogAlert::high).toList());
       assertAllHandledOnce(setup, consumer);
     }
   }
 
-  private void awaitLeft(ReliableConsumer consumer, long messages) {
+  private void awaitBacklog(ReliableConsumer consumer, long messages) {
     env()
         .await(
             messages + " to be left",
@@ -274,27 +290,30 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void whatIsShedIsParkedOnceAndComesBackByAReplay() {
-    Setup setup = setup();
+    Setup setup = createTopics();
     String parked = setup.topic + "-parked";
     List<String> readers = List.of(ReplayBuilder.reader(setup.group));
     setup.broker.transport().admin().ensure(new TopicSpec(parked, LANES, readers));
-    int shed = shed(setup, parked);
+    int shed = runSheddingConsumer(setup, parked);
     assertTrue(shed > MESSAGES / 4, () -> shed + " were shed");
-    assertEquals(MESSAGES, shed + setup.handled.size(), () -> "handled: " + setup.handled);
+    assertEquals(
+        MESSAGES, shed + setup.handledTexts.size(), () -> "handled: " + setup.handledTexts);
     for (int i = 0; i < MESSAGES; i += 2) {
-      assertTrue(setup.handled.contains(Integer.toString(i)), i + " is critical");
+      assertTrue(setup.handledTexts.contains(Integer.toString(i)), i + " is critical");
     }
     ReplayReport report =
         new ReplayBuilder(setup.broker, parked, setup.group)
-            .quiet(soon())
+            .quiet(shortTimeout())
             .all()
             .run(fixture().patience());
     assertEquals(Map.of(Fate.REPLAYED, (long) shed), report.counts(), report::toString);
     try (ReliableConsumer consumer =
-        setup.consumer().start(message -> setup.handled.add(message.text()))) {
+        setup.consumerBuilder().start(message -> setup.handledTexts.add(message.text()))) {
       awaitHandled(setup, MESSAGES);
-      boolean more = env().holdsWithin(soon().dividedBy(3), () -> setup.handled.size() > MESSAGES);
-      assertFalse(more, () -> "handled twice: " + setup.handled);
+      boolean more =
+          env()
+              .holdsWithin(shortTimeout().dividedBy(3), () -> setup.handledTexts.size() > MESSAGES);
+      assertFalse(more, () -> "handled twice: " + setup.handledTexts);
       assertEquals(shed, consumer.close(fixture().patience()).settled());
     }
     assertEachOnceInOrder(setup);
@@ -303,26 +322,30 @@ public abstract class FlowConformance extends Conformance {
   /**
    * Runs a consumer that is behind and sheds the messages of odd keys; returns how many it shed.
    */
-  private int shed(Setup setup, String parked) {
+  private int runSheddingConsumer(Setup setup, String parked) {
     CountDownLatch gate = new CountDownLatch(1);
     Queue<BacklogAlert> alerts = new ConcurrentLinkedQueue<>();
-    send(setup, 0, MESSAGES);
+    sendNumbered(setup, 0, MESSAGES);
     ConsumerBuilder builder =
         setup
-            .consumer()
+            .consumerBuilder()
             .concurrency(1)
-            .lagEvery(soon().dividedBy(30))
-            .shed(POLICY, message -> Integer.parseInt(message.text()) % 2 != 0, parked)
-            .onBacklog(POLICY, alerts::add);
+            .lagEvery(shortTimeout().dividedBy(30))
+            .shed(BACKLOG_POLICY, message -> Integer.parseInt(message.text()) % 2 != 0, parked)
+            .onBacklog(BACKLOG_POLICY, alerts::add);
     try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, gate))) {
       env().await("the alert", () -> !alerts.isEmpty(), consumer::backlog);
       gate.countDown();
-      awaitLeft(consumer, 0);
-      env().await("all to end", () -> setup.ended() == MESSAGES, setup::ended);
-      assertEquals(MESSAGES - setup.handled.size(), setup.shed(), "counted as shed");
+      awaitBacklog(consumer, 0);
+      env()
+          .await(
+              "all to end",
+              () -> setup.handledOrShedCount() == MESSAGES,
+              setup::handledOrShedCount);
+      assertEquals(MESSAGES - setup.handledTexts.size(), setup.shedCount(), "counted as shed");
       DrainReport report = consumer.close(fixture().patience());
       assertEquals(MESSAGES, report.settled(), report::toString);
-      return MESSAGES - setup.handled.size();
+      return MESSAGES - setup.handledTexts.size();
     }
   }
 }

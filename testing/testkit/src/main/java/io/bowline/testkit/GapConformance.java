@@ -39,19 +39,19 @@ import org.junit.jupiter.api.Test;
  * is printed; {@code -Dbowline.seed=…} repeats it.
  */
 public abstract class GapConformance extends FaultConformance {
-  private static final Duration FAULTS = Duration.ofSeconds(20);
-  private static final Duration LONG_FAULTS = Duration.ofMinutes(2);
+  private static final Duration FAULT_PHASE_DURATION = Duration.ofSeconds(20);
+  private static final Duration LONG_FAULT_PHASE_DURATION = Duration.ofMinutes(2);
   private static final int LANES = 4;
   private static final int ROUNDS = 3;
 
   /** For subclasses. */
   protected GapConformance() {}
 
-  private LossScenario byAStore() {
-    return byAStore(producer -> producer);
+  private LossScenario scenarioWithGapStore() {
+    return scenarioWithGapStore(producer -> producer);
   }
 
-  private LossScenario byAStore(UnaryOperator<ProducerBuilder> producers) {
+  private LossScenario scenarioWithGapStore(UnaryOperator<ProducerBuilder> producers) {
     GapStore store = new InMemoryGapStore();
     With with = new With(producers, consumer -> consumer.gapStore(store));
     return new LossScenario(env(), fixture(), LANES, with);
@@ -59,13 +59,13 @@ public abstract class GapConformance extends FaultConformance {
 
   @Test
   final void whatWasLostBehindAGroupsBackIsNamedByItsNumbers() {
-    LossScenario scenario = byAStore();
+    LossScenario scenario = scenarioWithGapStore();
     for (int round = 0; round < ROUNDS; round++) {
-      scenario.consume(4);
-      scenario.lose(1 + round);
+      scenario.sendAndConsume(4);
+      scenario.sendAndLose(1 + round);
     }
-    scenario.consumeUntilNamed(3);
-    scenario.finish();
+    scenario.consumeUntilLossesReported(3);
+    scenario.assertExactlyLossesReported();
   }
 
   @Test
@@ -75,66 +75,68 @@ public abstract class GapConformance extends FaultConformance {
     With with = new With(producer -> producer, consumer -> consumer.gapStore(store));
     LossScenario scenario = new LossScenario(env(), fixture(), 32, with);
     scenario.saveRuns(store, "shop", 0, 5_000);
-    scenario.consume(2);
+    scenario.sendAndConsume(2);
     scenario.saveRuns(store, "job", Long.MAX_VALUE - 5_000, 5_000);
-    scenario.lose(1);
-    scenario.consumeUntilNamed(2);
-    scenario.finish();
+    scenario.sendAndLose(1);
+    scenario.consumeUntilLossesReported(2);
+    scenario.assertExactlyLossesReported();
   }
 
   @Test
   final void theLossOfTheLastMessagesIsNamedByAWatermark() {
-    LossScenario scenario = byAStore(producer -> producer.watermarks(Duration.ofMillis(500)));
-    scenario.consume(4);
-    scenario.lose(2);
-    scenario.consumeUntilNamed(0);
-    scenario.finish();
+    LossScenario scenario =
+        scenarioWithGapStore(producer -> producer.watermarks(Duration.ofMillis(500)));
+    scenario.sendAndConsume(4);
+    scenario.sendAndLose(2);
+    scenario.consumeUntilLossesReported(0);
+    scenario.assertExactlyLossesReported();
   }
 
   @Test
   @Tag("long")
   final void whatAnotherMemberDidIsNotNamed() {
     With nothing = new With(producer -> producer, consumer -> consumer);
-    membersComeAndGo(new LossScenario(env(), fixture(), LANES, nothing));
+    assertNoGapWhileMembersChange(new LossScenario(env(), fixture(), LANES, nothing));
   }
 
   @Test
   @Tag("long")
   final void whatAnotherMemberDidIsNotNamedByAStore() {
-    membersComeAndGo(byAStore());
+    assertNoGapWhileMembersChange(scenarioWithGapStore());
   }
 
   @SuppressWarnings("try") // a consumer runs while the block does
-  private static void membersComeAndGo(LossScenario scenario) {
-    try (ReliableConsumer first = scenario.start()) {
+  private static void assertNoGapWhileMembersChange(LossScenario scenario) {
+    try (ReliableConsumer first = scenario.startMember()) {
       for (int round = 0; round < ROUNDS; round++) {
         scenario.send(20);
-        try (ReliableConsumer other = scenario.start()) {
+        try (ReliableConsumer other = scenario.startMember()) {
           scenario.send(20);
           scenario.awaitHandled();
         }
       }
       scenario.send(5);
       scenario.awaitHandled();
-      scenario.awaitNothingNamed();
+      scenario.assertNoGapReported();
     }
-    scenario.finish();
+    scenario.assertExactlyLossesReported();
   }
 
   @Test
   @Tag("long")
   final void killsCutsAndRebalancesWithoutALossNameNothing() {
-    faults(scenario(), seed()).finish();
+    injectRandomFaults(newReceiveScenario(), seed()).finishAndVerify();
   }
 
   @Test
   final void killsCutsAndRebalancesWithoutALossNameNothingByAStore() {
-    ReceiveScenario scenario = scenario();
-    scenario.keepGaps();
-    faults(scenario, ~seed()).finish(); // the inverted seed gives another order of faults
+    ReceiveScenario scenario = newReceiveScenario();
+    scenario.useGapStore();
+    injectRandomFaults(scenario, ~seed())
+        .finishAndVerify(); // the inverted seed gives another order of faults
   }
 
-  private ReceiveScenario scenario() {
+  private ReceiveScenario newReceiveScenario() {
     String direct = fixture().address().orElse("");
     Assumptions.assumeFalse(direct.isEmpty(), "no other process reaches this broker");
     printSeed();
@@ -142,15 +144,15 @@ public abstract class GapConformance extends FaultConformance {
     return new ReceiveScenario(env(), fixture(), address, new Topics(1, LANES, seed()));
   }
 
-  private ReceiveScenario faults(ReceiveScenario scenario, long seed) {
-    FaultSchedule faults = new FaultSchedule(scenario, new Random(seed), faults());
-    faults.last(isLong() ? LONG_FAULTS : FAULTS);
+  private ReceiveScenario injectRandomFaults(ReceiveScenario scenario, long seed) {
+    FaultSchedule faults = new FaultSchedule(scenario, new Random(seed), supportedFaults());
+    faults.runFor(isLongRun() ? LONG_FAULT_PHASE_DURATION : FAULT_PHASE_DURATION);
     System.out.printf("[bowline] %s: %s%n", getClass().getSimpleName(), faults);
     return scenario;
   }
 
   /** The faults that this fixture supports; each lasts for a while and is then ended. */
-  private List<FaultSchedule.Fault> faults() {
+  private List<FaultSchedule.Fault> supportedFaults() {
     return Stream.of(
             FaultKind.KILLED,
             FaultKind.PAUSED,
@@ -158,14 +160,14 @@ public abstract class GapConformance extends FaultConformance {
             FaultKind.CUT_BEFORE_ANSWER,
             FaultKind.UNREACHABLE)
         .filter(kind -> fixture().fault(kind).isPresent())
-        .map(kind -> new FaultSchedule.Fault(kind.name(), () -> endure(kind)))
+        .map(kind -> new FaultSchedule.Fault(kind.name(), () -> injectAndHeal(kind)))
         .toList();
   }
 
-  private void endure(FaultKind kind) {
-    BrokerFault fault = fault(kind);
+  private void injectAndHeal(FaultKind kind) {
+    BrokerFault fault = faultOrSkip(kind);
     fault.strike();
-    last(aWhile());
+    letTimePass(faultDuration());
     fault.heal();
   }
 }

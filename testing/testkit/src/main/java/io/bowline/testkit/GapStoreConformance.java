@@ -81,22 +81,22 @@ public abstract class GapStoreConformance {
     return OptionalLong.empty();
   }
 
-  private GroupLane lane(int lane) {
+  private GroupLane groupLane(int lane) {
     return new GroupLane(topic, "billing", lane);
   }
 
-  private static ChainState chain(String source, long epoch, long watermark) {
+  private static ChainState chainState(String source, long epoch, long watermark) {
     Extent extent = new Extent(1, watermark, true);
     return new ChainState(
         source, epoch, extent, List.of(), List.of(), List.of(), List.of(), Counts.NONE);
   }
 
-  private static ChainState chain(long epoch, long watermark) {
-    return chain("shop", epoch, watermark);
+  private static ChainState chainState(long epoch, long watermark) {
+    return chainState("shop", epoch, watermark);
   }
 
   /** A state with all parts, with their greatest and least values. */
-  private static ChainState rich(long epoch) {
+  private static ChainState stateWithAllParts(long epoch) {
     List<KeyNumbers> keys = List.of(new KeyNumbers("user-7 \u00e4\u4e2d'\"", 5, 9));
     return new ChainState(
         "trade",
@@ -112,11 +112,11 @@ public abstract class GapStoreConformance {
   }
 
   /** Compares chains as a set, since their order is not specified. */
-  private static Set<ChainState> claimed(GapStore store, GroupLane lane) {
+  private static Set<ChainState> claimAndReadChains(GapStore store, GroupLane lane) {
     return new HashSet<>(store.claim(lane).chains());
   }
 
-  private static void save(GapStore store, Claim claim, ChainState... chains) {
+  private static void saveOrFail(GapStore store, Claim claim, ChainState... chains) {
     assertTrue(store.save(claim, List.of(chains)), "the claim holds, so it is saved");
   }
 
@@ -126,15 +126,17 @@ public abstract class GapStoreConformance {
     List<GapStore.Change> changes =
         IntStream.range(0, 3)
             .mapToObj(
-                lane -> new GapStore.Change(store.claim(lane(lane)), List.of(chain(1, lane + 5L))))
+                lane ->
+                    new GapStore.Change(
+                        store.claim(groupLane(lane)), List.of(chainState(1, lane + 5L))))
             .toList();
-    open().claim(lane(1));
+    open().claim(groupLane(1));
 
-    assertEquals(Set.of(lane(1)), store.saveAll(changes));
+    assertEquals(Set.of(groupLane(1)), store.saveAll(changes));
 
-    assertEquals(Set.of(chain(1, 5)), claimed(store, lane(0)));
-    assertEquals(Set.of(), claimed(store, lane(1)));
-    assertEquals(Set.of(chain(1, 7)), claimed(store, lane(2)));
+    assertEquals(Set.of(chainState(1, 5)), claimAndReadChains(store, groupLane(0)));
+    assertEquals(Set.of(), claimAndReadChains(store, groupLane(1)));
+    assertEquals(Set.of(chainState(1, 7)), claimAndReadChains(store, groupLane(2)));
   }
 
   @Test
@@ -151,36 +153,39 @@ public abstract class GapStoreConformance {
 
   @Test
   final void nothingIsKnownOfALaneThatIsNew() {
-    assertEquals(List.of(), open().claim(lane(0)).chains());
+    assertEquals(List.of(), open().claim(groupLane(0)).chains());
     assertEquals(Map.of(), open().read(topic, "billing"));
   }
 
   @Test
   final void theNextClaimReturnsTheLastSave() {
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
-    save(store, claim, chain(7, 1), chain(8, 5));
-    save(store, claim, chain(7, 2));
-    assertEquals(Set.of(chain(8, 5), chain(7, 2)), claimed(open(), lane(0)));
+    Claim claim = store.claim(groupLane(0));
+    saveOrFail(store, claim, chainState(7, 1), chainState(8, 5));
+    saveOrFail(store, claim, chainState(7, 2));
+    assertEquals(
+        Set.of(chainState(8, 5), chainState(7, 2)), claimAndReadChains(open(), groupLane(0)));
   }
 
   @Test
   final void everyPartOfAStateIsKept() {
     GapStore store = open();
-    save(store, store.claim(lane(0)), rich(7), rich(-1));
-    assertEquals(Set.of(rich(7), rich(-1)), claimed(open(), lane(0)));
+    saveOrFail(store, store.claim(groupLane(0)), stateWithAllParts(7), stateWithAllParts(-1));
+    assertEquals(
+        Set.of(stateWithAllParts(7), stateWithAllParts(-1)),
+        claimAndReadChains(open(), groupLane(0)));
   }
 
   @Test
   final void manyChainsAreSavedAtOnce() {
     GapStore store = open();
     ChainState[] many =
-        IntStream.range(0, 300).mapToObj(i -> chain(i, i + 1)).toArray(ChainState[]::new);
-    save(store, store.claim(lane(0)), many);
-    assertEquals(Set.of(many), claimed(open(), lane(0)));
+        IntStream.range(0, 300).mapToObj(i -> chainState(i, i + 1)).toArray(ChainState[]::new);
+    saveOrFail(store, store.claim(groupLane(0)), many);
+    assertEquals(Set.of(many), claimAndReadChains(open(), groupLane(0)));
   }
 
-  private Gap.Chain name(ChainState state) {
+  private Gap.Chain chainOf(ChainState state) {
     return new Gap.Chain(topic, "billing", state.source(), state.epoch(), 0);
   }
 
@@ -188,7 +193,10 @@ public abstract class GapStoreConformance {
   private static void saveRuns(GapStore store, Claim claim, int from, int to) {
     for (int first = from; first < to; first += RUNS_PER_TRIM) {
       IntStream epochs = IntStream.range(first, Math.min(to, first + RUNS_PER_TRIM));
-      save(store, claim, epochs.mapToObj(run -> chain("job", run, 1)).toArray(ChainState[]::new));
+      saveOrFail(
+          store,
+          claim,
+          epochs.mapToObj(run -> chainState("job", run, 1)).toArray(ChainState[]::new));
       store.trim(claim);
     }
   }
@@ -196,7 +204,7 @@ public abstract class GapStoreConformance {
   @Test
   final void anOpenGapOutlivesThousandsOfLaterRuns() {
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
+    Claim claim = store.claim(groupLane(0));
     ChainState open =
         new ChainState(
             "job",
@@ -207,13 +215,13 @@ public abstract class GapStoreConformance {
             List.of(),
             List.of(new Absent(5, 5, 1_000, true, true, List.of())),
             Counts.NONE);
-    save(store, claim, open);
+    saveOrFail(store, claim, open);
 
     saveRuns(store, claim, 0, MANY_RUNS);
 
-    assertTrue(claimed(open(), lane(0)).contains(open));
+    assertTrue(claimAndReadChains(open(), groupLane(0)).contains(open));
     List<Gap> gaps = open().gaps(topic, "billing");
-    assertEquals(List.of(name(open)), gaps.stream().map(Gap::chain).toList());
+    assertEquals(List.of(chainOf(open)), gaps.stream().map(Gap::chain).toList());
     assertTrue(open().dismiss(gaps.get(0), "operator", "sent again"));
     assertEquals(List.of(), open().gaps(topic, "billing"));
   }
@@ -221,52 +229,62 @@ public abstract class GapStoreConformance {
   @Test
   final void aQuietProducerOutlivesThousandsOfRunsOfAnother() {
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
-    save(store, claim, chain(7, 3));
+    Claim claim = store.claim(groupLane(0));
+    saveOrFail(store, claim, chainState(7, 3));
 
     saveRuns(store, claim, 0, MANY_RUNS);
 
-    assertTrue(claimed(open(), lane(0)).contains(chain(7, 3)));
+    assertTrue(claimAndReadChains(open(), groupLane(0)).contains(chainState(7, 3)));
   }
 
   @Test
   final void oneChainIsFoundWithoutAClaim() {
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
-    save(store, claim, chain(7, 3), rich(7));
+    Claim claim = store.claim(groupLane(0));
+    saveOrFail(store, claim, chainState(7, 3), stateWithAllParts(7));
 
-    assertEquals(Optional.of(chain(7, 3)), open().find(name(chain(7, 3))));
-    assertEquals(Optional.of(rich(7)), open().find(name(rich(7))));
-    assertEquals(Optional.empty(), open().find(name(chain(8, 3))));
-    save(store, claim, chain(7, 4));
+    assertEquals(Optional.of(chainState(7, 3)), open().find(chainOf(chainState(7, 3))));
+    assertEquals(Optional.of(stateWithAllParts(7)), open().find(chainOf(stateWithAllParts(7))));
+    assertEquals(Optional.empty(), open().find(chainOf(chainState(8, 3))));
+    saveOrFail(store, claim, chainState(7, 4));
   }
 
   @Test
   final void aPartialClaimHasTheWantedAndTheOpenChains() {
     GapStore store = open();
-    Claim first = store.claim(lane(0));
-    save(store, first, chain(7, 3), chain(8, 1), rich(5), rich(6), rich(7));
-    save(store, first, chain("trade", 5, 70));
+    Claim first = store.claim(groupLane(0));
+    saveOrFail(
+        store,
+        first,
+        chainState(7, 3),
+        chainState(8, 1),
+        stateWithAllParts(5),
+        stateWithAllParts(6),
+        stateWithAllParts(7));
+    saveOrFail(store, first, chainState("trade", 5, 70));
 
-    Set<Gap.Chain> wanted = Set.of(name(chain(7, 3)), name(chain(9, 1)), name(rich(7)));
-    Claim second = open().claimPart(lane(0), wanted);
+    Set<Gap.Chain> wanted =
+        Set.of(chainOf(chainState(7, 3)), chainOf(chainState(9, 1)), chainOf(stateWithAllParts(7)));
+    Claim second = open().claimPart(groupLane(0), wanted);
 
     List<ChainState> chains = second.chains();
-    assertTrue(chains.containsAll(Set.of(chain(7, 3), rich(6), rich(7))), chains::toString);
-    assertFalse(chains.contains(rich(5)), "an outdated state");
+    assertTrue(
+        chains.containsAll(Set.of(chainState(7, 3), stateWithAllParts(6), stateWithAllParts(7))),
+        chains::toString);
+    assertFalse(chains.contains(stateWithAllParts(5)), "an outdated state");
     assertEquals(chains.size(), Set.copyOf(chains).size(), "each chain once");
     assertTrue(second.number() > first.number());
-    assertFalse(store.save(first, List.of(chain(7, 4))));
+    assertFalse(store.save(first, List.of(chainState(7, 4))));
   }
 
   @Test
   final void tenTimesTheHistoryCostsAtMostHalfAsMuchAgain() {
     GapStore store = open();
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
-    saveRuns(store, store.claim(lane(0)), 0, 100);
+    saveRuns(store, store.claim(groupLane(0)), 0, 100);
     long young = readsOfBatches(store);
 
-    saveRuns(store, store.claim(lane(0)), 100, 1_000);
+    saveRuns(store, store.claim(groupLane(0)), 100, 1_000);
     long old = readsOfBatches(store);
 
     assertTrue(2 * old <= 3 * young, young + " reads after 100 runs, " + old + " after 1,000");
@@ -276,18 +294,18 @@ public abstract class GapStoreConformance {
   private long readsOfBatches(GapStore store) {
     long before = reads().orElseThrow();
     for (int batch = 1; batch <= 300; batch++) {
-      Claim claim = store.claimPart(lane(0), Set.of(name(chain(7, 1))));
-      assertTrue(store.find(name(chain("job", 99, 1))).isPresent());
-      save(store, claim, chain(7, batch));
+      Claim claim = store.claimPart(groupLane(0), Set.of(chainOf(chainState(7, 1))));
+      assertTrue(store.find(chainOf(chainState("job", 99, 1))).isPresent());
+      saveOrFail(store, claim, chainState(7, batch));
     }
     return reads().orElseThrow() - before;
   }
 
   @Test
   final void eachClaimIsAboveTheLast() {
-    long last = open().claim(lane(0)).number();
+    long last = open().claim(groupLane(0)).number();
     for (int i = 0; i < 3; i++) {
-      long next = open().claim(lane(0)).number();
+      long next = open().claim(groupLane(0)).number();
       assertTrue(next > last, next + " after " + last);
       last = next;
     }
@@ -296,45 +314,46 @@ public abstract class GapStoreConformance {
   @Test
   final void anEarlierClaimSavesNothing() {
     GapStore store = open();
-    Claim first = store.claim(lane(0));
-    save(store, first, chain(7, 1));
+    Claim first = store.claim(groupLane(0));
+    saveOrFail(store, first, chainState(7, 1));
     GapStore next = open();
-    Claim second = next.claim(lane(0));
-    assertFalse(store.save(first, List.of(chain(7, 2), chain(9, 1))));
+    Claim second = next.claim(groupLane(0));
+    assertFalse(store.save(first, List.of(chainState(7, 2), chainState(9, 1))));
     assertFalse(store.save(first, List.of()));
-    save(next, second, chain(8, 1));
-    assertEquals(Set.of(chain(7, 1), chain(8, 1)), claimed(open(), lane(0)));
+    saveOrFail(next, second, chainState(8, 1));
+    assertEquals(
+        Set.of(chainState(7, 1), chainState(8, 1)), claimAndReadChains(open(), groupLane(0)));
   }
 
   @Test
   final void lanesGroupsAndTopicsAreKeptApart() {
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
-    save(store, claim, chain(7, 1));
+    Claim claim = store.claim(groupLane(0));
+    saveOrFail(store, claim, chainState(7, 1));
     for (GroupLane other :
         List.of(
-            lane(1),
+            groupLane(1),
             new GroupLane(topic, "shipping", 0),
             new GroupLane(topic, "Billing", 0),
             new GroupLane(topic + "b", "illing", 0),
             new GroupLane(topic + " ", "billing", 0))) {
       assertEquals(List.of(), store.claim(other).chains(), other::toString);
     }
-    save(store, claim, chain(7, 2));
+    saveOrFail(store, claim, chainState(7, 2));
   }
 
   @Test
   final void sourcesAndEpochsAreKeptApart() {
     GapStore store = open();
     ChainState[] all = {
-      chain("shop", 7, 1),
-      chain("shop", 8, 2),
-      chain("Shop", 7, 3),
-      chain("shop ", 7, 4),
-      chain("shop", -7, 5)
+      chainState("shop", 7, 1),
+      chainState("shop", 8, 2),
+      chainState("Shop", 7, 3),
+      chainState("shop ", 7, 4),
+      chainState("shop", -7, 5)
     };
-    save(store, store.claim(lane(0)), all);
-    assertEquals(Set.of(all), claimed(open(), lane(0)));
+    saveOrFail(store, store.claim(groupLane(0)), all);
+    assertEquals(Set.of(all), claimAndReadChains(open(), groupLane(0)));
   }
 
   @Test
@@ -344,9 +363,9 @@ public abstract class GapStoreConformance {
     GapStore store = open();
     for (String name : List.of(odd, longOne, longOne + "x", "}" + odd)) {
       GroupLane lane = new GroupLane(name, name, 1);
-      save(store, store.claim(lane), chain(name, 7, 1), chain(name + "x", 7, 2));
-      Set<ChainState> saved = Set.of(chain(name, 7, 1), chain(name + "x", 7, 2));
-      assertEquals(saved, claimed(open(), lane));
+      saveOrFail(store, store.claim(lane), chainState(name, 7, 1), chainState(name + "x", 7, 2));
+      Set<ChainState> saved = Set.of(chainState(name, 7, 1), chainState(name + "x", 7, 2));
+      assertEquals(saved, claimAndReadChains(open(), lane));
       assertEquals(saved, new HashSet<>(open().read(name, name).getOrDefault(1, List.of())));
     }
   }
@@ -354,15 +373,15 @@ public abstract class GapStoreConformance {
   @Test
   final void aReportReadsAllLanesAndClaimsNone() {
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
-    save(store, claim, rich(7), chain(8, 2));
-    save(store, store.claim(lane(12)), chain(9, 3));
-    save(store, store.claim(new GroupLane(topic, "shipping", 5)), chain(1, 1));
+    Claim claim = store.claim(groupLane(0));
+    saveOrFail(store, claim, stateWithAllParts(7), chainState(8, 2));
+    saveOrFail(store, store.claim(groupLane(12)), chainState(9, 3));
+    saveOrFail(store, store.claim(new GroupLane(topic, "shipping", 5)), chainState(1, 1));
     Map<Integer, List<ChainState>> read = open().read(topic, "billing");
     assertEquals(Set.of(0, 12), read.keySet());
-    assertEquals(Set.of(rich(7), chain(8, 2)), new HashSet<>(read.get(0)));
-    assertEquals(List.of(chain(9, 3)), read.get(12));
-    save(store, claim, chain(8, 3));
+    assertEquals(Set.of(stateWithAllParts(7), chainState(8, 2)), new HashSet<>(read.get(0)));
+    assertEquals(List.of(chainState(9, 3)), read.get(12));
+    saveOrFail(store, claim, chainState(8, 3));
   }
 
   /**
@@ -372,24 +391,25 @@ public abstract class GapStoreConformance {
   @Test
   final void aClaimSeesAWholeSaveAndNothingIsSavedBehindIt() throws Exception {
     for (int round = 0; round < ROUNDS; round++) {
-      GroupLane lane = lane(round);
+      GroupLane lane = groupLane(round);
       GapStore saving = open();
       Claim claim = saving.claim(lane);
       AtomicBoolean followed = new AtomicBoolean();
       AtomicLong saves = new AtomicLong();
       List<Set<ChainState>> seen =
-          atOnce(
+          callConcurrently(
               () -> saveUntil(followed, saves, saving, claim),
               () -> {
                 while (saves.get() < 3) {
                   Thread.onSpinWait();
                 }
-                Set<ChainState> following = claimed(open(), lane);
+                Set<ChainState> following = claimAndReadChains(open(), lane);
                 followed.set(true);
                 return following;
               });
       Set<ChainState> following = seen.get(1);
-      assertEquals(following, claimed(open(), lane), "something was saved behind a claim");
+      assertEquals(
+          following, claimAndReadChains(open(), lane), "something was saved behind a claim");
       assertTrue(
           following.stream().map(ChainState::extent).distinct().count() <= 1,
           () -> "half of a save: " + following);
@@ -402,7 +422,7 @@ public abstract class GapStoreConformance {
       while (true) {
         boolean over = followed.get();
         long number = saves.get() + 1;
-        if (!store.save(claim, List.of(chain(7, number), chain(8, number)))) {
+        if (!store.save(claim, List.of(chainState(7, number), chainState(8, number)))) {
           return Set.of();
         }
         assertFalse(over, "an earlier claim saves on");
@@ -416,20 +436,20 @@ public abstract class GapStoreConformance {
   @Test
   final void onlyTheLastOfConcurrentClaimsCanSave() throws Exception {
     for (int round = 0; round < ROUNDS; round++) {
-      GroupLane lane = lane(round);
+      GroupLane lane = groupLane(round);
       GapStore one = open();
       GapStore other = open();
-      List<Claim> claims = atOnce(() -> one.claim(lane), () -> other.claim(lane));
+      List<Claim> claims = callConcurrently(() -> one.claim(lane), () -> other.claim(lane));
       boolean oneIsLast = claims.get(0).number() > claims.get(1).number();
       assertTrue(oneIsLast || claims.get(0).number() < claims.get(1).number(), "two alike");
-      assertEquals(oneIsLast, one.save(claims.get(0), List.of(chain(7, 1))));
-      assertEquals(!oneIsLast, other.save(claims.get(1), List.of(chain(7, 1))));
+      assertEquals(oneIsLast, one.save(claims.get(0), List.of(chainState(7, 1))));
+      assertEquals(!oneIsLast, other.save(claims.get(1), List.of(chainState(7, 1))));
     }
   }
 
-  private static <T> List<T> atOnce(Callable<T> one, Callable<T> other) throws Exception {
+  private static <T> List<T> callConcurrently(Callable<T> one, Callable<T> other) throws Exception {
     CyclicBarrier begin = new CyclicBarrier(2);
-    return Concurrently.results(
+    return Concurrently.callAll(
         2,
         thread -> {
           begin.await();
@@ -439,15 +459,15 @@ public abstract class GapStoreConformance {
 
   @Test
   final void savedStateSurvivesAKilledDatabase() {
-    BrokerServer database = breakable();
+    BrokerServer database = breakableDatabaseOrSkip();
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
-    save(store, claim, rich(7));
+    Claim claim = store.claim(groupLane(0));
+    saveOrFail(store, claim, stateWithAllParts(7));
     database.kill();
     database.start();
     GapStore next = open();
-    Claim later = untilClaimed(next, lane(0));
-    assertEquals(List.of(rich(7)), later.chains());
+    Claim later = claimWithRetries(next, groupLane(0));
+    assertEquals(List.of(stateWithAllParts(7)), later.chains());
     assertTrue(later.number() > claim.number(), "claims go on above the earlier ones");
   }
 
@@ -457,52 +477,53 @@ public abstract class GapStoreConformance {
    */
   @Test
   final void aKilledDatabaseIsFoundAgainByTheSameStore() {
-    BrokerServer database = breakable();
+    BrokerServer database = breakableDatabaseOrSkip();
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
-    save(store, claim, chain(7, 1));
+    Claim claim = store.claim(groupLane(0));
+    saveOrFail(store, claim, chainState(7, 1));
     database.kill();
     try {
-      failsInTime(() -> store.save(claim, List.of(chain(7, 2))));
-      failsInTime(() -> store.claim(lane(1)));
+      assertFailsInTime(() -> store.save(claim, List.of(chainState(7, 2))));
+      assertFailsInTime(() -> store.claim(groupLane(1)));
     } finally {
       database.start();
     }
-    untilSaved(store, claim, chain(7, 3));
-    assertEquals(List.of(chain(7, 3)), untilClaimed(open(), lane(0)).chains());
+    saveWithRetries(store, claim, chainState(7, 3));
+    assertEquals(List.of(chainState(7, 3)), claimWithRetries(open(), groupLane(0)).chains());
   }
 
   @Test
   final void aFrozenDatabaseTimesOutAndItsLateWritesAreHarmless() {
-    BrokerServer database = breakable();
+    BrokerServer database = breakableDatabaseOrSkip();
     GapStore store = open();
-    Claim claim = store.claim(lane(0));
-    save(store, claim, chain(7, 1));
+    Claim claim = store.claim(groupLane(0));
+    saveOrFail(store, claim, chainState(7, 1));
     database.pause();
     try {
-      failsInTime(() -> store.save(claim, List.of(chain(7, 2))));
+      assertFailsInTime(() -> store.save(claim, List.of(chainState(7, 2))));
     } finally {
       database.resume();
     }
-    untilSaved(store, claim, chain(7, 3));
-    assertEquals(List.of(chain(7, 3)), untilClaimed(open(), lane(0)).chains());
+    saveWithRetries(store, claim, chainState(7, 3));
+    assertEquals(List.of(chainState(7, 3)), claimWithRetries(open(), groupLane(0)).chains());
   }
 
-  private static void failsInTime(Runnable call) {
+  private static void assertFailsInTime(Runnable call) {
     assertTimeoutPreemptively(
         Patience.limit(), () -> assertThrows(RuntimeException.class, call::run));
   }
 
-  private static void untilSaved(GapStore store, Claim claim, ChainState chain) {
-    assertTrue(answered(() -> store.save(claim, List.of(chain))), "there was no other claim");
+  private static void saveWithRetries(GapStore store, Claim claim, ChainState chain) {
+    assertTrue(
+        retryUntilAnswered(() -> store.save(claim, List.of(chain))), "there was no other claim");
   }
 
-  private static Claim untilClaimed(GapStore store, GroupLane lane) {
-    return answered(() -> store.claim(lane));
+  private static Claim claimWithRetries(GapStore store, GroupLane lane) {
+    return retryUntilAnswered(() -> store.claim(lane));
   }
 
   /** The answer of the store when its database is back. */
-  private static <T> T answered(Supplier<T> question) {
+  private static <T> T retryUntilAnswered(Supplier<T> question) {
     List<T> answers = new ArrayList<>();
     List<RuntimeException> failures = new ArrayList<>();
     Patience.until(
@@ -519,7 +540,7 @@ public abstract class GapStoreConformance {
     return answers.get(0);
   }
 
-  private BrokerServer breakable() {
+  private BrokerServer breakableDatabaseOrSkip() {
     Optional<BrokerServer> database = server().filter(BrokerServer::breakable);
     Assumptions.assumeTrue(database.isPresent(), "no database that may be broken");
     return database.orElseThrow();

@@ -45,7 +45,8 @@ public abstract class GrowthConformance extends Conformance {
   }
 
   /** Grows a topic, and runs something once when the growth is in this state. */
-  private void grow(GrowingTopic topic, int lanes, Growth.State state, Runnable action) {
+  private void growAndRunInState(
+      GrowingTopic topic, int lanes, Growth.State state, Runnable action) {
     AtomicBoolean ran = new AtomicBoolean();
     Growth grown =
         admin()
@@ -65,13 +66,14 @@ public abstract class GrowthConformance extends Conformance {
   @Test
   final void keysKeepTheirOrderThroughTwoGrowthsWhileAParentIsSlow() {
     GrowingTopic topic = new GrowingTopic(env());
-    ReliableProducer producer = topic.producer(env().transport()).open();
-    topic.send(producer);
-    List<ReliableConsumer> members = List.of(topic.start(), topic.start());
+    ReliableProducer producer = topic.producerBuilder(env().transport()).open();
+    topic.sendRound(producer);
+    List<ReliableConsumer> members = List.of(topic.startMember(), topic.startMember());
     for (int lanes : List.of(4, 8)) {
-      grow(topic, lanes, Growth.State.MOVING, () -> topic.sendUntilMoved(producer, lanes));
+      growAndRunInState(
+          topic, lanes, Growth.State.MOVING, () -> topic.sendUntilMoved(producer, lanes));
     }
-    topic.send(producer);
+    topic.sendRound(producer);
 
     topic.awaitWaitingLanes(3);
     env()
@@ -85,16 +87,17 @@ public abstract class GrowthConformance extends Conformance {
                         health -> health.reason().contains("lane 6 has been waiting for lane 2")),
             () -> members.stream().map(ReliableConsumer::health).toList());
     topic.assertInOrder(topic.place.group());
-    assertEquals(0, topic.metric("bowline.consumer.misplaced"));
-    assertEquals(0, topic.metric("bowline.producer.unprotected.moves"));
+    assertEquals(0, topic.metricSum("bowline.consumer.misplaced"));
+    assertEquals(0, topic.metricSum("bowline.producer.unprotected.moves"));
   }
 
   @Test
   final void aProducerThatStartsAfterAGrowthDoesNotOvertakeAnEarlierOne() {
     GrowingTopic topic = new GrowingTopic(env());
-    topic.sendOnce();
-    grow(topic, 4, Growth.State.DONE, () -> assertEquals(2, topic.sendOnce()));
-    topic.start();
+    topic.sendRoundByNewProducer();
+    growAndRunInState(
+        topic, 4, Growth.State.DONE, () -> assertEquals(2, topic.sendRoundByNewProducer()));
+    topic.startMember();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
   }
@@ -103,9 +106,13 @@ public abstract class GrowthConformance extends Conformance {
   final void aProducerThatStartsDuringAGrowthDoesNotOvertakeAnEarlierOne() {
     GrowingTopic topic = new GrowingTopic(env());
     admin().growable().orElseThrow().advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
-    assertEquals(0, topic.sendOnce(), "the lane of a key while the new lanes are only planned");
-    grow(topic, 4, Growth.State.MOVING, () -> assertEquals(2, topic.sendOnce()));
-    topic.start();
+    assertEquals(
+        0,
+        topic.sendRoundByNewProducer(),
+        "the lane of a key while the new lanes are only planned");
+    growAndRunInState(
+        topic, 4, Growth.State.MOVING, () -> assertEquals(2, topic.sendRoundByNewProducer()));
+    topic.startMember();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
   }
@@ -114,12 +121,12 @@ public abstract class GrowthConformance extends Conformance {
   final void aLateGroupWithRoomForTwoMessagesFinishesParentsBeforeNewLanes() {
     GrowingTopic topic = new GrowingTopic(env());
     for (int lanes : List.of(4, 8)) {
-      topic.sendOnce();
-      grow(topic, lanes, Growth.State.MOVING, topic::sendOnce);
+      topic.sendRoundByNewProducer();
+      growAndRunInState(topic, lanes, Growth.State.MOVING, topic::sendRoundByNewProducer);
     }
     String late = topic.place.groups().get(1);
-    topic.release();
-    topic.consumer(late).concurrency(2).maxInMemory(2, 1 << 20).start(topic.handler(late));
+    topic.releaseSlowMessage();
+    topic.consumerBuilder(late).concurrency(2).maxInMemory(2, 1 << 20).start(topic.handler(late));
     topic.assertInOrder(late);
   }
 
@@ -143,7 +150,7 @@ public abstract class GrowthConformance extends Conformance {
     assertRefused(topic, 8, "under way (MOVING). Wait for it, or finish it by growing to 4");
     assertEquals(new Growth(2, 4, Growth.State.MOVING), admin().planGrowth(topic.name(), 4));
 
-    grow(topic, 4, Growth.State.MOVING, () -> {});
+    growAndRunInState(topic, 4, Growth.State.MOVING, () -> {});
     assertEquals(new Growth(2, 4, Growth.State.DONE), admin().grow(topic.name(), 4));
     Provisioning old = admin().ensure(new TopicSpec(topic.name(), 2, topic.place.groups()));
     assertEquals(4, old.lanes());

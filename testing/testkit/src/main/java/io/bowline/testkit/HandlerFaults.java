@@ -51,15 +51,15 @@ public abstract class HandlerFaults extends Conformance {
    * The messages of one key: few enough that all messages of a lane are delivered at once, even by
    * a broker that waits for the end of a batch.
    */
-  private static final int OF_A_KEY = 3;
+  private static final int MESSAGES_PER_KEY = 3;
 
-  private static final int ALL = KEYS * OF_A_KEY;
-  private static final Numbered NUMBERED = new Numbered(KEYS);
-  private static final Duration LONG_WORK = Duration.ofMinutes(3);
-  private static final Retry SOON_AGAIN =
+  private static final int TOTAL_MESSAGES = KEYS * MESSAGES_PER_KEY;
+  private static final Numbered NUMBERED_MESSAGES = new Numbered(KEYS);
+  private static final Duration LONG_HANDLER_DURATION = Duration.ofMinutes(3);
+  private static final Retry FAST_RETRY =
       Retry.forever().backoff(Duration.ofMillis(10), Duration.ofMillis(100));
 
-  private final Queue<String> done = new ConcurrentLinkedQueue<>();
+  private final Queue<String> handledTexts = new ConcurrentLinkedQueue<>();
 
   /** For subclasses. */
   protected HandlerFaults() {}
@@ -74,41 +74,41 @@ public abstract class HandlerFaults extends Conformance {
     return fixture().deleteTopic(topic);
   }
 
-  private ConsumerBuilder consumer(Place place) {
-    return new ConsumerBuilder(env().connected(), place.topic(), place.group()).retry(SOON_AGAIN);
+  private ConsumerBuilder consumerBuilder(Place place) {
+    return new ConsumerBuilder(env().connected(), place.topic(), place.group()).retry(FAST_RETRY);
   }
 
   /** Starts a consumer, which is closed at the end. */
-  private ReliableConsumer started(ConsumerBuilder builder, Handler handler) {
+  private ReliableConsumer startConsumer(ConsumerBuilder builder, Handler handler) {
     ReliableConsumer consumer = builder.start(handler);
-    env().atEnd(consumer::close);
+    env().addCleanup(consumer::close);
     return consumer;
   }
 
   /** Sends "0" to "23", key i mod 8, before there is a consumer. */
-  private Place stored() {
-    done.clear();
-    Place place = env().place(LANES);
-    env().send("handler-faults", NUMBERED.messages(place.topic(), 0, ALL));
+  private Place createTopicWithMessages() {
+    handledTexts.clear();
+    Place place = env().createTopic(LANES);
+    env().send("handler-faults", NUMBERED_MESSAGES.messages(place.topic(), 0, TOTAL_MESSAGES));
     return place;
   }
 
-  private static boolean of(Received message, int number) {
+  private static boolean hasNumber(Received message, int number) {
     return message.text().equals("" + number);
   }
 
-  private static boolean ofKey(String text, int key) {
+  private static boolean hasKey(String text, int key) {
     return Integer.parseInt(text) % KEYS == key;
   }
 
-  private void awaitDone(int count) {
-    env().await(count + " to be done", () -> done.size() >= count, () -> done);
+  private void awaitHandled(int count) {
+    env().await(count + " to be done", () -> handledTexts.size() >= count, () -> handledTexts);
   }
 
   /** Checks that all messages were processed, those of a key in order. */
   private void assertAllInOrder(int count) {
-    assertEquals(count, done.stream().distinct().count(), done::toString);
-    NUMBERED.assertInOrder(done.stream().distinct().toList());
+    assertEquals(count, handledTexts.stream().distinct().count(), handledTexts::toString);
+    NUMBERED_MESSAGES.assertInOrder(handledTexts.stream().distinct().toList());
   }
 
   /**
@@ -122,8 +122,8 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   private void assertNothingIsLeft(Place place) {
-    env().store(place, 0, "sentinel");
-    Member next = env().worker(place);
+    env().storeTexts(place, 0, "sentinel");
+    Member next = env().startAcceptingMember(place);
     env().awaitTexts(next, "sentinel");
     assertEquals(List.of("sentinel"), next.texts(), "what a later member got");
     next.close();
@@ -131,18 +131,18 @@ public abstract class HandlerFaults extends Conformance {
 
   @Test
   final void aHandlerThatNeverReturnsHoldsItsKeyOnlyAndIsToldAsStuck() {
-    Place place = stored();
+    Place place = createTopicWithMessages();
     CountDownLatch never = new CountDownLatch(1);
     ReliableConsumer consumer =
-        started(
-            consumer(place).stuckAfter(soon()),
+        startConsumer(
+            consumerBuilder(place).stuckAfter(shortTimeout()),
             message -> {
-              if (of(message, 0)) {
+              if (hasNumber(message, 0)) {
                 never.await();
               }
-              done.add(message.text());
+              handledTexts.add(message.text());
             });
-    awaitDone(ALL - OF_A_KEY);
+    awaitHandled(TOTAL_MESSAGES - MESSAGES_PER_KEY);
     env()
         .await(
             "it to be STUCK, and to name the handler",
@@ -150,42 +150,45 @@ public abstract class HandlerFaults extends Conformance {
                 consumer.health().status() == Status.STUCK
                     && consumer.health().reason().contains("the handler of message"),
             () -> consumer.health());
-    assertTrue(done.stream().noneMatch(text -> ofKey(text, 0)), () -> "k0 went on: " + done);
+    assertTrue(
+        handledTexts.stream().noneMatch(text -> hasKey(text, 0)),
+        () -> "k0 went on: " + handledTexts);
     never.countDown();
-    awaitDone(ALL);
+    awaitHandled(TOTAL_MESSAGES);
     env()
         .await(
             "it to be UP again",
             () -> consumer.health().status() == Status.UP,
             () -> consumer.health());
-    assertAllInOrder(ALL);
-    closeAndCheck(consumer, place, ALL);
+    assertAllInOrder(TOTAL_MESSAGES);
+    closeAndCheck(consumer, place, TOTAL_MESSAGES);
   }
 
   @Test
   final void whateverAHandlerThrowsCostsNoMessageAndNoOrder() {
-    Place place = stored();
+    Place place = createTopicWithMessages();
     ReliableConsumer consumer =
-        started(
-            consumer(place),
+        startConsumer(
+            consumerBuilder(place),
             message -> {
               if (message.attempt() == 1) {
-                misbehave(Integer.parseInt(message.text()) % 7);
+                throwOrInterrupt(Integer.parseInt(message.text()) % 7);
               }
-              done.add(message.text());
+              handledTexts.add(message.text());
             });
-    awaitDone(ALL);
-    assertAllInOrder(ALL);
-    closeAndCheck(consumer, place, ALL);
+    awaitHandled(TOTAL_MESSAGES);
+    assertAllInOrder(TOTAL_MESSAGES);
+    closeAndCheck(consumer, place, TOTAL_MESSAGES);
   }
 
-  private static void misbehave(int how) throws Exception {
+  private static void throwOrInterrupt(int how) throws Exception {
     switch (how) {
       case 0 -> throw new AssertionError("an Error");
       case 1 -> throw new InterruptedException("thrown without an interrupt");
       case 2 -> throw new OutOfMemoryError("as if");
       case 3 -> throw new NoClassDefFoundError("as if");
-      case 4 -> HandlerFaults.<RuntimeException>sneak(new Throwable("neither Error nor Exception"));
+      case 4 ->
+          HandlerFaults.<RuntimeException>sneakyThrow(new Throwable("neither Error nor Exception"));
       case 5 -> Thread.currentThread().interrupt(); // the handler then returns normally
       default -> {
         Thread.currentThread().interrupt();
@@ -195,62 +198,67 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   @SuppressWarnings("unchecked") // the cast hides a checked exception from the compiler
-  private static <E extends Throwable> void sneak(Throwable any) throws E {
+  private static <E extends Throwable> void sneakyThrow(Throwable any) throws E {
     throw (E) any;
   }
 
   @Test
   final void aHandlerThatOutlastsTheLeaseIsCalledOnceAndOthersGoOn() {
-    Place place = stored();
+    Place place = createTopicWithMessages();
     Duration lease = fixture().lease();
     Duration work =
-        FaultConformance.isLong() ? LONG_WORK : lease.multipliedBy(2).plus(lease.dividedBy(2));
+        FaultConformance.isLongRun()
+            ? LONG_HANDLER_DURATION
+            : lease.multipliedBy(2).plus(lease.dividedBy(2));
     Queue<String> begun = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
-        started(
-            consumer(place),
+        startConsumer(
+            consumerBuilder(place),
             message -> {
-              if (of(message, 0)) {
+              if (hasNumber(message, 0)) {
                 begun.add(message.id());
                 new CountDownLatch(1).await(work.toNanos(), TimeUnit.NANOSECONDS);
               }
-              done.add(message.text());
+              handledTexts.add(message.text());
             });
-    awaitDone(ALL - OF_A_KEY);
-    assertFalse(done.contains("0"), "the others waited for it");
-    boolean ended = env().holdsWithin(work, () -> done.contains("0"));
-    assertTrue(ended || env().holdsWithin(fixture().patience(), () -> done.contains("0")));
-    awaitDone(ALL);
+    awaitHandled(TOTAL_MESSAGES - MESSAGES_PER_KEY);
+    assertFalse(handledTexts.contains("0"), "the others waited for it");
+    boolean ended = env().holdsWithin(work, () -> handledTexts.contains("0"));
+    assertTrue(ended || env().holdsWithin(fixture().patience(), () -> handledTexts.contains("0")));
+    awaitHandled(TOTAL_MESSAGES);
     assertEquals(1, begun.size(), () -> "calls for one message: " + begun);
-    assertAllInOrder(ALL);
-    closeAndCheck(consumer, place, ALL);
+    assertAllInOrder(TOTAL_MESSAGES);
+    closeAndCheck(consumer, place, TOTAL_MESSAGES);
   }
 
   @Test
   @Tag("long")
   final void aDeadLetterTopicThatIsDeletedKeepsTheOriginalUntilItIsBack() {
-    Place place = stored();
-    Place dead = env().place(1);
-    ConsumerBuilder builder = consumer(place).deadLetters(dead.topic());
+    Place place = createTopicWithMessages();
+    Place dead = env().createTopic(1);
+    ConsumerBuilder builder = consumerBuilder(place).deadLetters(dead.topic());
     CountDownLatch deleted = new CountDownLatch(1);
     ReliableConsumer consumer =
-        started(
+        startConsumer(
             builder,
             message -> {
               deleted.await();
-              if (of(message, 0)) {
+              if (hasNumber(message, 0)) {
                 throw new Unprocessable("poison");
               }
-              done.add(message.text());
+              handledTexts.add(message.text());
             });
     Assumptions.assumeTrue(delete(dead.topic()), "this fixture cannot delete a topic");
     deleted.countDown();
-    awaitDone(ALL - OF_A_KEY);
-    boolean went = env().holdsWithin(soon(), () -> done.size() > ALL - OF_A_KEY);
-    assertTrue(!went, () -> "its key went on, though the copy cannot be stored: " + done);
+    awaitHandled(TOTAL_MESSAGES - MESSAGES_PER_KEY);
+    boolean went =
+        env()
+            .holdsWithin(
+                shortTimeout(), () -> handledTexts.size() > TOTAL_MESSAGES - MESSAGES_PER_KEY);
+    assertTrue(!went, () -> "its key went on, though the copy cannot be stored: " + handledTexts);
     env().transport().admin().ensure(new TopicSpec(dead.topic(), 1, dead.groups()));
-    awaitDone(ALL - 1);
-    env().awaitTexts(env().worker(dead), "0");
-    closeAndCheck(consumer, place, ALL);
+    awaitHandled(TOTAL_MESSAGES - 1);
+    env().awaitTexts(env().startAcceptingMember(dead), "0");
+    closeAndCheck(consumer, place, TOTAL_MESSAGES);
   }
 }

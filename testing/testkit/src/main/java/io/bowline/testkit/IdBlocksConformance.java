@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class IdBlocksConformance {
   private static final int THREADS = 8;
-  private static final int EACH = 50;
+  private static final int BLOCKS_PER_THREAD = 50;
 
   private final String counter = "counter-" + UUID.randomUUID();
 
@@ -43,17 +43,17 @@ public abstract class IdBlocksConformance {
    */
   protected abstract IdBlocks open(String counter);
 
-  private IdBlocks open() {
+  private IdBlocks openStore() {
     return open(counter);
   }
 
-  private static IdBlock reserve(IdBlocks store, int most) {
+  private static IdBlock reserveAtMost(IdBlocks store, int most) {
     IdBlock block = store.reserve(most);
     assertTrue(block.count() <= most, () -> "asked for " + most + ": " + block);
     return block;
   }
 
-  private static void assertApart(List<IdBlock> blocks) {
+  private static void assertDisjoint(List<IdBlock> blocks) {
     List<IdBlock> sorted = new ArrayList<>(blocks);
     sorted.sort(Comparator.comparingLong(IdBlock::first));
     for (int i = 1; i < sorted.size(); i++) {
@@ -66,10 +66,10 @@ public abstract class IdBlocksConformance {
 
   @Test
   final void blocksOfOneProcessRise() {
-    IdBlocks store = open();
+    IdBlocks store = openStore();
     long end = 1;
     for (int i = 0; i < 10; i++) {
-      IdBlock block = reserve(store, 10);
+      IdBlock block = reserveAtMost(store, 10);
       assertTrue(block.first() >= end, "begins below " + end + ": " + block);
       end = block.first() + block.count();
     }
@@ -77,62 +77,63 @@ public abstract class IdBlocksConformance {
 
   @Test
   final void processesReserveDifferentNumbers() {
-    IdBlocks one = open();
-    IdBlocks two = open();
+    IdBlocks one = openStore();
+    IdBlocks two = openStore();
     List<IdBlock> all = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
-      all.add(reserve(one, 10));
-      all.add(reserve(two, 10));
+      all.add(reserveAtMost(one, 10));
+      all.add(reserveAtMost(two, 10));
     }
-    assertApart(all);
+    assertDisjoint(all);
   }
 
   @Test
   final void theNextProcessGoesOnAboveTheLast() {
     List<IdBlock> all = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
-      IdBlock block = reserve(open(), 100);
+      IdBlock block = reserveAtMost(openStore(), 100);
       all.forEach(before -> assertTrue(before.first() < block.first(), before + ", " + block));
       all.add(block);
     }
-    assertApart(all);
+    assertDisjoint(all);
   }
 
   @Test
   final void blocksOfSeveralSizesLieApart() {
-    IdBlocks one = open();
-    IdBlocks two = open();
+    IdBlocks one = openStore();
+    IdBlocks two = openStore();
     List<IdBlock> all = new ArrayList<>();
     for (int size : new int[] {1, 1_000, 7, 2, 999, 1, 1, 5_000, 3}) {
-      all.add(reserve(one, size));
-      all.add(reserve(two, size));
-      all.add(reserve(two, 10));
+      all.add(reserveAtMost(one, size));
+      all.add(reserveAtMost(two, size));
+      all.add(reserveAtMost(two, 10));
     }
-    assertApart(all);
+    assertDisjoint(all);
   }
 
   @Test
   final void theLargestBlockCanBeAskedFor() {
-    IdBlocks store = open();
+    IdBlocks store = openStore();
     List<IdBlock> all = new ArrayList<>();
-    all.add(reserve(store, BlockIdsBuilder.MAX_BLOCK_SIZE));
-    all.add(reserve(open(), BlockIdsBuilder.MAX_BLOCK_SIZE));
-    all.add(reserve(store, 1));
-    assertApart(all);
+    all.add(reserveAtMost(store, BlockIdsBuilder.MAX_BLOCK_SIZE));
+    all.add(reserveAtMost(openStore(), BlockIdsBuilder.MAX_BLOCK_SIZE));
+    all.add(reserveAtMost(store, 1));
+    assertDisjoint(all);
   }
 
   @Test
   final void threadsAndProcessesAtOnceReserveDifferentNumbers() throws Exception {
-    List<IdBlocks> stores = List.of(open(), open());
-    List<IdBlock> all = Concurrently.collect(THREADS, thread -> blocks(stores.get(thread % 2)));
-    assertEquals(THREADS * EACH, all.size());
-    assertApart(all);
+    List<IdBlocks> stores = List.of(openStore(), openStore());
+    List<IdBlock> all =
+        Concurrently.collect(THREADS, thread -> reserveManyBlocks(stores.get(thread % 2)));
+    assertEquals(THREADS * BLOCKS_PER_THREAD, all.size());
+    assertDisjoint(all);
   }
 
-  private static List<IdBlock> blocks(IdBlocks store) {
+  private static List<IdBlock> reserveManyBlocks(IdBlocks store) {
     List<IdBlock> blocks = new ArrayList<>();
-    for (int i = 0; i < EACH; i++) {
-      blocks.add(reserve(store, 1 + i % 3));
+    for (int i = 0; i < BLOCKS_PER_THREAD; i++) {
+      blocks.add(reserveAtMost(store, 1 + i % 3));
     }
     return blocks;
   }

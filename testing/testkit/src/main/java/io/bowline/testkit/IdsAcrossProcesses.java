@@ -36,17 +36,17 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @ExtendWith(Seed.class)
 public abstract class IdsAcrossProcesses {
-  private static final boolean LONG = Boolean.getBoolean("bowline.long");
-  private static final int FAULTS = LONG ? 10 : 3;
+  private static final boolean LONG_RUN = Boolean.getBoolean("bowline.long");
+  private static final int FAULT_COUNT = LONG_RUN ? 10 : 3;
   private static final int PROCESSES = 4;
-  private static final long MOST_OF_ONE = 20_000;
-  private static final long SOME = 100;
-  private static final long[] SKEWS = {0, 1_700, -2_300, 9_000, -500};
+  private static final long MAX_IDS_PER_PROCESS = 20_000;
+  private static final long IDS_PER_STEP = 100;
+  private static final long[] CLOCK_SKEWS_MILLIS = {0, 1_700, -2_300, 9_000, -500};
   private static final long SEED = Seed.value();
 
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final String name = "ids-" + UUID.randomUUID();
-  private final List<Drawing> all = new ArrayList<>();
+  private final List<Drawing> startedProcesses = new ArrayList<>();
   private @TempDir Path folder;
 
   /**
@@ -83,19 +83,19 @@ public abstract class IdsAcrossProcesses {
   private record Drawing(IdSettings settings, ChildJvm jvm) {
 
     /** Waits until the process has generated more ids, unless it has reached its limit. */
-    void awaitMore() {
-      long goal = Math.min(jvm.progress() + SOME, settings.most());
-      Patience.until(settings + " draws more", () -> jvm.progress() >= goal, jvm::said);
+    void awaitMoreIds() {
+      long goal = Math.min(jvm.progress() + IDS_PER_STEP, settings.maxIds());
+      Patience.until(settings + " draws more", () -> jvm.progress() >= goal, jvm::diagnostics);
     }
   }
 
-  private Drawing begin() {
-    long skew = SKEWS[all.size() % SKEWS.length];
-    Path file = folder.resolve("ids-" + all.size());
+  private Drawing startProcess() {
+    long skew = CLOCK_SKEWS_MILLIS[startedProcesses.size() % CLOCK_SKEWS_MILLIS.length];
+    Path file = folder.resolve("ids-" + startedProcesses.size());
     IdSettings settings =
-        new IdSettings(opener().getName(), address(), name, skew, file, MOST_OF_ONE);
+        new IdSettings(opener().getName(), address(), name, skew, file, MAX_IDS_PER_PROCESS);
     Drawing begun = new Drawing(settings, ChildJvm.start(IdProcess.class, settings));
-    all.add(begun);
+    startedProcesses.add(begun);
     return begun;
   }
 
@@ -104,42 +104,42 @@ public abstract class IdsAcrossProcesses {
     List<Drawing> running = new ArrayList<>();
     try {
       for (int i = 0; i < PROCESSES; i++) {
-        running.add(begin());
+        running.add(startProcess());
       }
-      for (int fault = 0; fault < FAULTS; fault++) {
-        running.forEach(Drawing::awaitMore);
+      for (int fault = 0; fault < FAULT_COUNT; fault++) {
+        running.forEach(Drawing::awaitMoreIds);
         int victim = random.nextInt(PROCESSES);
         if (fault % 3 == 2) {
-          standStill(running, running.get(victim));
+          pausePastLease(running, running.get(victim));
         } else {
           running.get(victim).jvm.kill();
-          running.set(victim, begin());
+          running.set(victim, startProcess());
         }
       }
-      running.forEach(Drawing::awaitMore);
-      running.forEach(one -> one.jvm.leave(Patience.limit()));
+      running.forEach(Drawing::awaitMoreIds);
+      running.forEach(one -> one.jvm.stopGracefully(Patience.limit()));
     } finally {
-      all.forEach(one -> one.jvm.kill());
+      startedProcesses.forEach(one -> one.jvm.kill());
     }
-    checkFiles();
+    assertIdsAreUnique();
   }
 
-  private void standStill(List<Drawing> running, Drawing victim) {
+  private void pausePastLease(List<Drawing> running, Drawing victim) {
     victim.jvm.pause();
     long end = System.nanoTime() + standstill().toNanos();
     // A newly started process may get what the paused one held, while time passes without the
     // paused one noticing.
     running.get((running.indexOf(victim) + 1) % PROCESSES).jvm.kill();
-    running.set((running.indexOf(victim) + 1) % PROCESSES, begin());
+    running.set((running.indexOf(victim) + 1) % PROCESSES, startProcess());
     Patience.until("it stood still for long", () -> System.nanoTime() > end);
     victim.jvm.resume();
   }
 
   /** Ignores the last line of a killed process: it may be a part of an id that was never used. */
-  private void checkFiles() throws IOException {
+  private void assertIdsAreUnique() throws IOException {
     HashSet<String> ids = new HashSet<>();
     long drawn = 0;
-    for (Drawing one : all) {
+    for (Drawing one : startedProcesses) {
       String text = Files.readString(one.settings.file());
       List<String> lines = text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
       for (String id : lines) {
@@ -148,6 +148,6 @@ public abstract class IdsAcrossProcesses {
       drawn += lines.size();
     }
     assertEquals(drawn, ids.size());
-    assertTrue(drawn >= PROCESSES * SOME, "only " + drawn + " ids were drawn");
+    assertTrue(drawn >= PROCESSES * IDS_PER_STEP, "only " + drawn + " ids were drawn");
   }
 }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
  * }</pre>
  */
 public abstract class InboxConformance extends EffectsOnceConformance<Connection> {
-  private static final int MOST_STEPS = 60;
+  private static final int MAX_STEPS = 60;
 
   /** For subclasses. */
   protected InboxConformance() {}
@@ -103,20 +103,20 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   @Test
   final void whereverTheDatabaseBreaksOffTheEffectHappensOnce() throws Exception {
     FragileDatabase fragile = new FragileDatabase(database());
-    Handler handler = handler(fragile.source(), "billing", this::deduct);
+    Handler handler = handler(fragile.dataSource(), "billing", this::applyEffect);
     handler.handle(message("first"));
     for (Fault fault : Fault.values()) {
       boolean broke = true;
       for (int step = 1; broke; step++) {
-        assertTrue(step < MOST_STEPS, "one message takes so many steps");
+        assertTrue(step < MAX_STEPS, "one message takes so many steps");
         Received message = message(fault + "-" + step);
         fragile.breakAt(step, fault);
-        boolean returned = returned(handler, message);
-        broke = fragile.repair();
-        int effects = effects(message);
+        boolean returned = tryHandle(handler, message);
+        broke = fragile.endFault();
+        int effects = countEffects(message);
         assertTrue(effects == 1 || (effects == 0 && !returned), fault + " at step " + step);
-        handle(handler, message);
-        assertEquals(1, effects(message), fault + " at step " + step);
+        handleWithRetries(handler, message);
+        assertEquals(1, countEffects(message), fault + " at step " + step);
       }
     }
   }
@@ -125,15 +125,15 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   @Test
   final void aHandlerThatCatchesAnSqlErrorFailsOrTakesEffect() throws Exception {
     Handler careless =
-        billing(
+        billingHandler(
             (message, connection) -> {
-              deduct(message, connection);
-              play(InboxConformance::violateConstraint, connection);
+              applyEffect(message, connection);
+              callAndSwallowFailure(InboxConformance::violateConstraint, connection);
             });
-    boolean returned = returned(careless, message("m"));
-    assertEquals(returned ? 1 : 0, effects(message("m")));
-    handle(billing(this::deduct), message("m"));
-    assertEquals(1, effects(message("m")));
+    boolean returned = tryHandle(careless, message("m"));
+    assertEquals(returned ? 1 : 0, countEffects(message("m")));
+    handleWithRetries(billingHandler(this::applyEffect), message("m"));
+    assertEquals(1, countEffects(message("m")));
   }
 
   private static void violateConstraint(Connection connection) throws SQLException {
@@ -149,19 +149,19 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
     AtomicInteger calls = new AtomicInteger();
     Effect careless =
         (message, connection) -> {
-          deduct(message, connection);
+          applyEffect(message, connection);
           if (calls.incrementAndGet() == 1) {
             fragile.breakAt(1, Fault.LOSES);
-            play(InboxConformance::violateConstraint, connection);
+            callAndSwallowFailure(InboxConformance::violateConstraint, connection);
           }
-          deduct(message("second part"), connection);
+          applyEffect(message("second part"), connection);
         };
-    handle(handler(fragile.source(), "billing", careless), message("m"));
-    assertEquals(1, effects(message("m")));
-    assertEquals(1, effects(message("second part")));
+    handleWithRetries(handler(fragile.dataSource(), "billing", careless), message("m"));
+    assertEquals(1, countEffects(message("m")));
+    assertEquals(1, countEffects(message("second part")));
   }
 
-  private static boolean returned(Handler handler, Received message) {
+  private static boolean tryHandle(Handler handler, Received message) {
     try {
       handler.handle(message);
       return true;
@@ -172,10 +172,10 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
 
   /** A forbidden call of a handler on its connection. */
   private interface Trick {
-    void play(Connection connection) throws Exception;
+    void applyTo(Connection connection) throws Exception;
   }
 
-  private static List<Trick> tricks() {
+  private static List<Trick> forbiddenCalls() {
     return List.of(
         Connection::commit,
         Connection::rollback,
@@ -190,31 +190,32 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
 
   @Test
   final void aHandlerCannotEndTheTransaction() throws Exception {
-    for (int trick = 0; trick < tricks().size(); trick++) {
+    for (int trick = 0; trick < forbiddenCalls().size(); trick++) {
       Received message = message("trick-" + trick);
       for (boolean fails : List.of(true, false)) {
-        boolean returned = returned(playing(tricks().get(trick), fails), message);
-        assertEquals(returned ? 1 : 0, effects(message), "trick " + trick);
+        boolean returned =
+            tryHandle(handlerWithForbiddenCall(forbiddenCalls().get(trick), fails), message);
+        assertEquals(returned ? 1 : 0, countEffects(message), "trick " + trick);
       }
-      handle(billing(this::deduct), message);
-      assertEquals(1, effects(message), "trick " + trick);
+      handleWithRetries(billingHandler(this::applyEffect), message);
+      assertEquals(1, countEffects(message), "trick " + trick);
     }
   }
 
-  private Handler playing(Trick trick, boolean fails) {
-    return billing(
+  private Handler handlerWithForbiddenCall(Trick trick, boolean fails) {
+    return billingHandler(
         (message, connection) -> {
-          deduct(message, connection);
-          play(trick, connection);
+          applyEffect(message, connection);
+          callAndSwallowFailure(trick, connection);
           if (fails) {
             throw new IllegalStateException("a test");
           }
         });
   }
 
-  private static void play(Trick trick, Connection connection) {
+  private static void callAndSwallowFailure(Trick trick, Connection connection) {
     try {
-      trick.play(connection);
+      trick.applyTo(connection);
     } catch (Exception refused) {
       // The refusal is expected, and a careless handler continues.
       assertTrue(refused.getMessage() != null, "it says why");
@@ -224,9 +225,9 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   @Test
   final void theConnectionIsTheHandlersUntilItReturnsAndNoLonger() throws Exception {
     List<Connection> kept = new ArrayList<>();
-    billing((message, connection) -> kept.add(connection)).handle(message("m1"));
-    assertThrows(Exception.class, () -> deduct(message("m2"), kept.get(0)));
-    assertEquals(0, effects(message("m2")));
+    billingHandler((message, connection) -> kept.add(connection)).handle(message("m1"));
+    assertThrows(Exception.class, () -> applyEffect(message("m2"), kept.get(0)));
+    assertEquals(0, countEffects(message("m2")));
     assertTrue(kept.get(0).isClosed());
   }
 }

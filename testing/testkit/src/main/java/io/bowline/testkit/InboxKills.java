@@ -36,12 +36,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(Seed.class)
 public abstract class InboxKills {
   private static final int KILLS = Boolean.getBoolean("bowline.long") ? 50 : 5;
-  private static final int OF_EACH_LIFE = 60;
+  private static final int NEW_MESSAGES_PER_RUN = 60;
 
   /**
    * How many earlier messages are redelivered in each run except the last one, which receives all.
    */
-  private static final int AGAIN = 180;
+  private static final int REDELIVERIES_PER_RUN = 180;
 
   private static final long SEED = Seed.value();
 
@@ -73,54 +73,58 @@ public abstract class InboxKills {
 
   @Test
   final void eachMessageTakesEffectOnceWhateverTheMomentsOfTheKills() throws Exception {
-    sql("create table " + table + " (id varchar(100) not null, n integer not null)");
-    sql("insert into " + table + " values ('balance', 0)");
+    executeSql("create table " + table + " (id varchar(100) not null, n integer not null)");
+    executeSql("insert into " + table + " values ('balance', 0)");
     int messages = 0;
     long handled = 0;
     for (int kill = 0; kill < KILLS; kill++) {
-      int first = Math.max(0, messages - AGAIN);
-      int some = messages - first + random.nextInt(OF_EACH_LIFE);
-      messages += OF_EACH_LIFE;
-      ChildJvm consumer = start(first, messages);
+      int first = Math.max(0, messages - REDELIVERIES_PER_RUN);
+      int some = messages - first + random.nextInt(NEW_MESSAGES_PER_RUN);
+      messages += NEW_MESSAGES_PER_RUN;
+      ChildJvm consumer = startConsumerProcess(first, messages);
       Patience.until(
           some + " are done",
-          () -> consumer.progress() >= some || consumer.endsWithin(0),
-          consumer::said);
+          () -> consumer.progress() >= some || consumer.awaitExit(0),
+          consumer::diagnostics);
       LockSupport.parkNanos(random.nextLong(5_000_000));
       consumer.kill();
       handled += consumer.progress();
     }
-    ChildJvm last = start(0, messages);
+    ChildJvm last = startConsumerProcess(0, messages);
     int all = messages;
-    Patience.until("all " + all + " are done", () -> last.progress() >= all, last::said);
-    last.leave(Patience.limit());
+    Patience.until("all " + all + " are done", () -> last.progress() >= all, last::diagnostics);
+    last.stopGracefully(Patience.limit());
     System.out.printf(
         "[bowline] %s: %d kills, %d messages, handled %d times, %s%n",
-        getClass().getSimpleName(), KILLS, messages, handled + messages, seed());
-    assertEquals(messages, count("select count(*) from " + table + " where n = 1"), seed());
+        getClass().getSimpleName(), KILLS, messages, handled + messages, describeSeed());
     assertEquals(
-        messages, count("select count(distinct id) from " + table + " where n = 1"), seed());
-    assertEquals(messages, count("select n from " + table + " where id = 'balance'"), seed());
+        messages, queryInt("select count(*) from " + table + " where n = 1"), describeSeed());
+    assertEquals(
+        messages,
+        queryInt("select count(distinct id) from " + table + " where n = 1"),
+        describeSeed());
+    assertEquals(
+        messages, queryInt("select n from " + table + " where id = 'balance'"), describeSeed());
   }
 
-  private ChildJvm start(int first, int end) {
+  private ChildJvm startConsumerProcess(int first, int end) {
     return ChildJvm.start(
         InboxProcess.class,
         new InboxSettings(opener().getName(), address(), topic, table, first, end));
   }
 
-  private static String seed() {
+  private static String describeSeed() {
     return "seed " + SEED;
   }
 
-  private void sql(String text) throws SQLException {
+  private void executeSql(String text) throws SQLException {
     try (Connection connection = database().getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(text);
     }
   }
 
-  private int count(String question) throws SQLException {
+  private int queryInt(String question) throws SQLException {
     try (Connection connection = database().getConnection();
         PreparedStatement select = connection.prepareStatement(question);
         ResultSet row = select.executeQuery()) {

@@ -47,8 +47,8 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class IsolationConformance extends SendIsolationConformance {
   private static final int FAILING_LANE = 1;
-  private static final String FAILING = Traffic.keys("failing", FAILING_LANE, 1).get(0);
-  private static final Retry FOR_EVER =
+  private static final String FAILING_KEY = Traffic.keysInLane("failing", FAILING_LANE, 1).get(0);
+  private static final Retry RETRY_FOREVER =
       Retry.forever().backoff(Duration.ofMillis(50), Duration.ofMillis(200));
 
   private @Nullable Boolean deliversInBatches;
@@ -60,38 +60,38 @@ public abstract class IsolationConformance extends SendIsolationConformance {
    * A number of consecutive messages of one key that exceeds the initial prefetch, and fits into
    * the largest.
    */
-  private int run() {
+  private int keyRunLength() {
     return hasDefaultLimits() ? 1_500 : 60;
   }
 
   /** Whether a lane delivers nothing more while one of its messages is unsettled. */
   private boolean deliversInBatches() {
     if (deliversInBatches == null) {
-      try (Subscription subscription = subscribe(env().place(1))) {
+      try (Subscription subscription = subscribe(env().createTopic(1))) {
         deliversInBatches = Capabilities.lanePausing(subscription).deliversAfterSettling();
       }
     }
     return deliversInBatches;
   }
 
-  private ConsumerBuilder consumer(Traffic traffic) {
-    return consumer(traffic.place(), fixture().config());
+  private ConsumerBuilder consumerBuilder(Traffic traffic) {
+    return consumerBuilder(traffic.place(), fixture().config());
   }
 
-  private ConsumerBuilder consumer(Place place, TransportConfig config) {
-    return new ConsumerBuilder(connect(config), place.topic(), place.group()).retry(FOR_EVER);
+  private ConsumerBuilder consumerBuilder(Place place, TransportConfig config) {
+    return new ConsumerBuilder(connect(config), place.topic(), place.group()).retry(RETRY_FOREVER);
   }
 
-  private ReliableConsumer start(ConsumerBuilder builder, Handler handler) {
+  private ReliableConsumer startConsumer(ConsumerBuilder builder, Handler handler) {
     ReliableConsumer consumer = builder.start(handler);
-    env().atEnd(() -> consumer.close(soon()));
+    env().addCleanup(() -> consumer.close(shortTimeout()));
     return consumer;
   }
 
   /** A handler that fails for one key while the condition is true. */
-  private static Handler failingWhile(BooleanSupplier broken, Traffic traffic) {
+  private static Handler handlerFailingWhile(BooleanSupplier broken, Traffic traffic) {
     return message -> {
-      if (message.key().orElseThrow().equals(FAILING) && broken.getAsBoolean()) {
+      if (message.key().orElseThrow().equals(FAILING_KEY) && broken.getAsBoolean()) {
         throw new IOException("this key fails on purpose");
       }
       traffic.handle(message);
@@ -101,7 +101,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   private static boolean namesTheFailingKey(Health health) {
     return health.status() == Status.DEGRADED
         && health.reasons().stream()
-            .anyMatch(one -> one.contains(FAILING) && one.contains("lane " + FAILING_LANE));
+            .anyMatch(one -> one.contains(FAILING_KEY) && one.contains("lane " + FAILING_LANE));
   }
 
   private void awaitStatus(ReliableConsumer consumer, Status status) {
@@ -110,56 +110,60 @@ public abstract class IsolationConformance extends SendIsolationConformance {
 
   @Test
   final void aKeyThatFailsBehindAFullMemoryDelaysNoOtherLaneAndIsNamed() {
-    Traffic traffic = traffic();
+    Traffic traffic = newTraffic();
     AtomicBoolean broken = new AtomicBoolean(true);
-    traffic.sendRuns(List.of(FAILING), backlog());
+    traffic.sendRuns(List.of(FAILING_KEY), backlog());
     ReliableConsumer consumer =
-        start(
-            consumer(traffic).maxInMemory(memory(64), ConsumerBuilder.DEFAULT_MAX_BYTES),
-            failingWhile(broken::get, traffic));
+        startConsumer(
+            consumerBuilder(traffic)
+                .maxInMemory(maxMessagesInMemory(64), ConsumerBuilder.DEFAULT_MAX_BYTES),
+            handlerFailingWhile(broken::get, traffic));
     env()
         .await(
             "health to name key and lane",
             () -> namesTheFailingKey(consumer.health()),
             consumer::health);
-    traffic.sendSpread(0, 2 * run());
-    traffic.sendSpread(2, 2 * run());
-    traffic.awaitHandled("the other lanes", Traffic.ofLanes(lane -> lane != FAILING_LANE));
+    traffic.sendSpread(0, 2 * keyRunLength());
+    traffic.sendSpread(2, 2 * keyRunLength());
+    traffic.awaitHandled(
+        "the other lanes", Traffic.keyFilterForLanes(lane -> lane != FAILING_LANE));
     env()
         .await(
             "health to name them still",
             () -> namesTheFailingKey(consumer.health()),
             consumer::health);
     broken.set(false);
-    traffic.awaitHandled("the key that works again", FAILING::equals);
+    traffic.awaitHandled("the key that works again", FAILING_KEY::equals);
     awaitStatus(consumer, Status.UP);
   }
 
   @Test
   final void otherKeysOfALaneContinueBehindAFailingKey() {
     Assumptions.assumeFalse(deliversInBatches(), "a lane waits until its batch is settled");
-    Traffic traffic = traffic();
-    traffic.sendRuns(List.of(FAILING), run());
-    traffic.sendSpread(FAILING_LANE, 2 * run());
-    start(consumer(traffic), failingWhile(() -> true, traffic));
-    traffic.awaitHandled("the other keys of the lane", key -> !key.equals(FAILING));
+    Traffic traffic = newTraffic();
+    traffic.sendRuns(List.of(FAILING_KEY), keyRunLength());
+    traffic.sendSpread(FAILING_LANE, 2 * keyRunLength());
+    startConsumer(consumerBuilder(traffic), handlerFailingWhile(() -> true, traffic));
+    traffic.awaitHandled("the other keys of the lane", key -> !key.equals(FAILING_KEY));
   }
 
   @Test
   final void aLaneThatStopsAtALimitOfTheTransportIsNamed() {
-    Traffic traffic = traffic();
+    Traffic traffic = newTraffic();
     AtomicBoolean broken = new AtomicBoolean(true);
-    traffic.sendRuns(List.of(FAILING), 2 * run());
-    traffic.sendSpread(FAILING_LANE, run());
-    traffic.sendSpread(0, run());
+    traffic.sendRuns(List.of(FAILING_KEY), 2 * keyRunLength());
+    traffic.sendSpread(FAILING_LANE, keyRunLength());
+    traffic.sendSpread(0, keyRunLength());
     ReliableConsumer consumer =
-        start(consumer(traffic).maxSpan(run()), failingWhile(broken::get, traffic));
-    traffic.awaitHandled("the other lane", Traffic.ofLanes(lane -> lane != FAILING_LANE));
+        startConsumer(
+            consumerBuilder(traffic).maxSpan(keyRunLength()),
+            handlerFailingWhile(broken::get, traffic));
+    traffic.awaitHandled("the other lane", Traffic.keyFilterForLanes(lane -> lane != FAILING_LANE));
     env()
         .await(
             "the other keys of the lane to be handled, or health to name key and lane",
             () ->
-                traffic.left(key -> !key.equals(FAILING)).isEmpty()
+                traffic.unhandledByKey(key -> !key.equals(FAILING_KEY)).isEmpty()
                     || namesTheFailingKey(consumer.health()),
             consumer::health);
     broken.set(false);
@@ -169,12 +173,12 @@ public abstract class IsolationConformance extends SendIsolationConformance {
 
   @Test
   final void aBacklogWithRunsOfOneKeyIsHandledOnSeveralLanesAndKeysAtOnce() {
-    Traffic traffic = traffic();
+    Traffic traffic = newTraffic();
     int length = hasDefaultLimits() ? 250 : 20;
     int keysAtOnce = deliversInBatches() ? 1 : 2;
     Set<String> first = new HashSet<>();
     for (int lane = 0; lane < Traffic.LANES; lane++) {
-      List<String> keys = Traffic.keys("run", lane, backlog() / length);
+      List<String> keys = Traffic.keysInLane("run", lane, backlog() / length);
       traffic.sendRuns(keys, length);
       first.addAll(keys.subList(0, keysAtOnce));
     }
@@ -182,16 +186,16 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     CountDownLatch gate = new CountDownLatch(1);
     // No call returns meanwhile, so that a lane cannot finish before the next one begins. There is
     // a handler for each key that fits into the memory.
-    start(
-        consumer(traffic)
+    startConsumer(
+        consumerBuilder(traffic)
             .concurrency(256)
-            .maxInMemory(memory(180), ConsumerBuilder.DEFAULT_MAX_BYTES),
+            .maxInMemory(maxMessagesInMemory(180), ConsumerBuilder.DEFAULT_MAX_BYTES),
         message -> {
           running.add(message.key().orElseThrow());
           gate.await();
           traffic.handle(message);
         });
-    env().atEnd(gate::countDown);
+    env().addCleanup(gate::countDown);
     env().await(first + " to be handled at once", () -> running.containsAll(first), () -> running);
     gate.countDown();
     traffic.awaitHandled("the backlog", key -> true);
@@ -200,34 +204,35 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   @Test
   @Tag("long")
   final void aMessageThatWaitsForItsRetryIsDegradedAndNotStuck() {
-    Traffic traffic = traffic();
+    Traffic traffic = newTraffic();
     Duration stuckAfter = Duration.ofSeconds(1);
     CountDownLatch failed = new CountDownLatch(1);
-    traffic.sendRuns(List.of(FAILING), 1);
+    traffic.sendRuns(List.of(FAILING_KEY), 1);
     traffic.sendSpread(0, 20);
     ReliableConsumer consumer =
-        start(
-            consumer(traffic)
+        startConsumer(
+            consumerBuilder(traffic)
                 .stuckAfter(stuckAfter)
                 .retry(Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1))),
-            failingWhile(
+            handlerFailingWhile(
                 () -> {
                   failed.countDown();
                   return true;
                 },
                 traffic));
-    traffic.awaitHandled("the other lane", key -> !key.equals(FAILING));
+    traffic.awaitHandled("the other lane", key -> !key.equals(FAILING_KEY));
     env().await("the failure", () -> failed.getCount() == 0, consumer::health);
-    last(stuckAfter.multipliedBy(2));
+    letTimePass(stuckAfter.multipliedBy(2));
     awaitStatus(consumer, Status.DEGRADED);
   }
 
   @Test
   final void anUnreachableBrokerShowsInHealthUntilItIsBack() {
     boolean proxied = fixture().proxied().isPresent();
-    BrokerFault outage = fault(proxied ? FaultKind.UNREACHABLE : FaultKind.KILLED);
-    Traffic traffic = traffic();
-    ReliableConsumer consumer = start(consumer(traffic.place(), throughProxy()), traffic::handle);
+    BrokerFault outage = faultOrSkip(proxied ? FaultKind.UNREACHABLE : FaultKind.KILLED);
+    Traffic traffic = newTraffic();
+    ReliableConsumer consumer =
+        startConsumer(consumerBuilder(traffic.place(), configThroughProxy()), traffic::handle);
     traffic.sendSpread(0, 20);
     traffic.awaitHandled("the messages before the outage", key -> true);
     awaitStatus(consumer, Status.UP);

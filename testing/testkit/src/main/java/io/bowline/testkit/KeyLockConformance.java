@@ -36,20 +36,20 @@ import org.junit.jupiter.api.Test;
  * }</pre>
  */
 public abstract class KeyLockConformance {
-  private static final Duration AT_ONCE = Duration.ZERO;
+  private static final Duration NO_WAIT = Duration.ZERO;
 
   /** A lease that never expires during a test. */
-  private static final Duration LONG = Duration.ofMinutes(5);
+  private static final Duration LONG_LEASE = Duration.ofMinutes(5);
 
   /** A lease that expires during a test, but not while a busy machine delays its renewal. */
-  private static final Duration SHORT = Duration.ofSeconds(5);
+  private static final Duration SHORT_LEASE = Duration.ofSeconds(5);
 
   private static final int THREADS = 6;
-  private static final int TURNS = 8;
-  private static final long INSIDE_NANOS = 1_000_000;
+  private static final int ACQUISITIONS_PER_THREAD = 8;
+  private static final long LOCK_HOLD_NANOS = 1_000_000;
 
   private final String realm = "locks-" + UUID.randomUUID();
-  private final List<Opened> opened = new ArrayList<>();
+  private final List<Opened> openedProcesses = new ArrayList<>();
 
   /** For subclasses. */
   protected KeyLockConformance() {}
@@ -76,165 +76,169 @@ public abstract class KeyLockConformance {
     return Patience.limit();
   }
 
-  private Opened process(Duration lease) {
+  private Opened openProcess(Duration lease) {
     Opened process = open(realm, lease);
-    opened.add(process);
+    openedProcesses.add(process);
     return process;
   }
 
-  private KeyLock locks() {
-    return process(LONG).locks;
+  private KeyLock openLocks() {
+    return openProcess(LONG_LEASE).locks;
   }
 
   /** Closes what a test opened. */
   @AfterEach
   final void closeAll() {
-    opened.forEach(process -> process.locks.close());
+    openedProcesses.forEach(process -> process.locks.close());
   }
 
-  private static Optional<HeldLock> asked(KeyLock locks, String name) throws InterruptedException {
-    return locks.take(name, AT_ONCE);
+  private static Optional<HeldLock> tryAcquireNow(KeyLock locks, String name)
+      throws InterruptedException {
+    return locks.take(name, NO_WAIT);
   }
 
-  private HeldLock taken(KeyLock locks, String name) throws InterruptedException {
+  private HeldLock acquireOrFail(KeyLock locks, String name) throws InterruptedException {
     return locks.take(name, patience()).orElseThrow();
   }
 
   @Test
   final void oneProcessHoldsANameAndTheOthersDoNot() throws InterruptedException {
-    KeyLock one = locks();
-    KeyLock other = locks();
-    HeldLock held = taken(one, "u1");
+    KeyLock one = openLocks();
+    KeyLock other = openLocks();
+    HeldLock held = acquireOrFail(one, "u1");
     assertTrue(held.isHeld());
     assertEquals("u1", held.name());
-    assertEquals(Optional.empty(), asked(other, "u1"), "another process");
-    assertEquals(Optional.empty(), asked(one, "u1"), "the same: it is not reentrant");
-    assertTrue(taken(other, "u2").isHeld(), "another name is free");
+    assertEquals(Optional.empty(), tryAcquireNow(other, "u1"), "another process");
+    assertEquals(Optional.empty(), tryAcquireNow(one, "u1"), "the same: it is not reentrant");
+    assertTrue(acquireOrFail(other, "u2").isHeld(), "another name is free");
     held.close();
     assertFalse(held.isHeld());
-    assertTrue(taken(other, "u1").isHeld());
+    assertTrue(acquireOrFail(other, "u1").isHeld());
   }
 
   @Test
   final void tokensOnlyGrowFromOneHolderToTheNext() throws InterruptedException {
-    List<KeyLock> processes = List.of(locks(), locks());
+    List<KeyLock> processes = List.of(openLocks(), openLocks());
     long last = 0;
     for (int i = 0; i < 40; i++) {
-      try (HeldLock held = taken(processes.get(i % 2), "u1")) {
+      try (HeldLock held = acquireOrFail(processes.get(i % 2), "u1")) {
         long before = last;
         assertTrue(held.token() > before, () -> held.token() + " after " + before);
         last = held.token();
       }
     }
-    KeyLock later = locks();
+    KeyLock later = openLocks();
     long before = last;
-    assertTrue(taken(later, "u1").token() > before, "of a process that began later");
+    assertTrue(acquireOrFail(later, "u1").token() > before, "of a process that began later");
   }
 
   @Test
   final void neverDoTwoHoldItAtOnce() throws Exception {
-    List<KeyLock> processes = List.of(locks(), locks());
+    List<KeyLock> processes = List.of(openLocks(), openLocks());
     AtomicInteger inside = new AtomicInteger();
     AtomicInteger together = new AtomicInteger();
     List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
     CyclicBarrier start = new CyclicBarrier(THREADS);
-    Concurrently.results(
+    Concurrently.callAll(
         THREADS,
         patience(),
         thread -> {
-          for (int i = 0; i < TURNS; i++) {
+          for (int i = 0; i < ACQUISITIONS_PER_THREAD; i++) {
             start.await(patience().toMillis(), TimeUnit.MILLISECONDS);
-            try (HeldLock held = taken(processes.get(thread % 2), "u1")) {
+            try (HeldLock held = acquireOrFail(processes.get(thread % 2), "u1")) {
               together.addAndGet(inside.incrementAndGet() - 1);
               tokens.add(held.token());
-              LockSupport.parkNanos(INSIDE_NANOS);
+              LockSupport.parkNanos(LOCK_HOLD_NANOS);
               inside.decrementAndGet();
             }
           }
           return true;
         });
     assertEquals(0, together.get(), "met another one inside");
-    assertEquals(THREADS * TURNS, tokens.size());
+    assertEquals(THREADS * ACQUISITIONS_PER_THREAD, tokens.size());
     assertEquals(tokens.stream().sorted().distinct().toList(), tokens, "tokens in their order");
   }
 
   @Test
   final void itIsHeldForLongerThanALeaseAsLongAsItsProcessLives() throws InterruptedException {
-    KeyLock one = process(SHORT).locks;
-    KeyLock other = process(SHORT).locks;
-    HeldLock held = taken(one, "u1");
-    assertEquals(Optional.empty(), other.take("u1", SHORT.multipliedBy(3).dividedBy(2)));
+    KeyLock one = openProcess(SHORT_LEASE).locks;
+    KeyLock other = openProcess(SHORT_LEASE).locks;
+    HeldLock held = acquireOrFail(one, "u1");
+    assertEquals(Optional.empty(), other.take("u1", SHORT_LEASE.multipliedBy(3).dividedBy(2)));
     assertTrue(held.isHeld());
   }
 
   @Test
   final void aDisconnectedHolderNoticesBeforeAnotherHasTheLock() throws InterruptedException {
-    Opened one = process(SHORT);
-    KeyLock other = process(SHORT).locks;
-    HeldLock held = taken(one.locks, "u1");
+    Opened one = openProcess(SHORT_LEASE);
+    KeyLock other = openProcess(SHORT_LEASE).locks;
+    HeldLock held = acquireOrFail(one.locks, "u1");
     CountDownLatch lost = new CountDownLatch(1);
     held.onLost(lost::countDown);
     one.sever.run();
-    HeldLock next = taken(other, "u1");
+    HeldLock next = acquireOrFail(other, "u1");
     assertFalse(held.isHeld(), "both hold it");
     assertTrue(next.token() > held.token());
     assertTrue(lost.await(patience().toMillis(), TimeUnit.MILLISECONDS), "the loss is reported");
     held.close();
-    assertEquals(Optional.empty(), asked(locks(), "u1"), "the loser freed the next holder's lock");
+    assertEquals(
+        Optional.empty(),
+        tryAcquireNow(openLocks(), "u1"),
+        "the loser freed the next holder's lock");
     assertTrue(next.isHeld());
   }
 
   @Test
   final void closingALockTwiceDoesNotFreeTheNextHolders() throws InterruptedException {
-    KeyLock one = locks();
-    KeyLock other = locks();
-    HeldLock held = taken(one, "u1");
+    KeyLock one = openLocks();
+    KeyLock other = openLocks();
+    HeldLock held = acquireOrFail(one, "u1");
     held.close();
-    HeldLock next = taken(other, "u1");
+    HeldLock next = acquireOrFail(other, "u1");
     held.close();
-    assertEquals(Optional.empty(), asked(one, "u1"));
+    assertEquals(Optional.empty(), tryAcquireNow(one, "u1"));
     assertTrue(next.isHeld());
   }
 
   @Test
   final void closingTheLocksGivesAllBackAndIsNoLoss() throws InterruptedException {
-    KeyLock one = locks();
-    HeldLock held = taken(one, "u1");
+    KeyLock one = openLocks();
+    HeldLock held = acquireOrFail(one, "u1");
     AtomicInteger lost = new AtomicInteger();
     held.onLost(lost::incrementAndGet);
     one.close();
     assertFalse(held.isHeld());
     assertEquals(0, lost.get());
-    assertTrue(asked(locks(), "u1").isPresent(), "at once, not after a lease");
-    assertThrows(IllegalStateException.class, () -> asked(one, "u2"));
+    assertTrue(tryAcquireNow(openLocks(), "u1").isPresent(), "at once, not after a lease");
+    assertThrows(IllegalStateException.class, () -> tryAcquireNow(one, "u2"));
   }
 
   @Test
   final void anInterruptedWaiterHoldsNoLock() throws InterruptedException {
-    KeyLock one = locks();
-    KeyLock other = locks();
-    HeldLock held = taken(one, "u1");
+    KeyLock one = openLocks();
+    KeyLock other = openLocks();
+    HeldLock held = acquireOrFail(one, "u1");
     Thread.currentThread().interrupt();
     assertThrows(InterruptedException.class, () -> other.take("u1", patience()));
     held.close();
-    assertTrue(taken(one, "u1").isHeld());
+    assertTrue(acquireOrFail(one, "u1").isHeld());
   }
 
   @Test
   final void similarNamesAreDifferentLocks() throws InterruptedException {
-    KeyLock one = locks();
+    KeyLock one = openLocks();
     String longName = "n".repeat(5_000);
     List<String> names =
         List.of("u", "U", "u ", "ü", "u/1", "/u/1", "u{1}", "u:1", longName, longName + "n");
     for (String name : names) {
-      assertTrue(asked(one, name).isPresent(), name);
+      assertTrue(tryAcquireNow(one, name).isPresent(), name);
     }
-    KeyLock other = locks();
+    KeyLock other = openLocks();
     for (String name : names) {
-      assertEquals(Optional.empty(), asked(other, name), name);
+      assertEquals(Optional.empty(), tryAcquireNow(other, name), name);
     }
-    Opened apart = open(realm + "-2", LONG);
-    opened.add(apart);
-    assertTrue(asked(apart.locks, "u").isPresent(), "another realm");
+    Opened apart = open(realm + "-2", LONG_LEASE);
+    openedProcesses.add(apart);
+    assertTrue(tryAcquireNow(apart.locks, "u").isPresent(), "another realm");
   }
 }

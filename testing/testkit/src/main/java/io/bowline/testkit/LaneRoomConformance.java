@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests what a subscription does for the flow control of a consumer. */
 abstract class LaneRoomConformance extends FaultConformance {
-  private static final Duration WAIT = Duration.ofMillis(50);
-  private static final int MAX_POLL = 50;
+  private static final Duration POLL_WAIT = Duration.ofMillis(50);
+  private static final int MAX_DELIVERIES_PER_POLL = 50;
 
   /**
    * A number of messages of one lane that exceeds a consumer's memory, and what the transport
@@ -44,11 +44,11 @@ abstract class LaneRoomConformance extends FaultConformance {
 
   /** Whether the tests use the default limits: in a long run, except in the tests of the kit. */
   boolean hasDefaultLimits() {
-    return isLong();
+    return isLongRun();
   }
 
   /** The limit of a consumer, in messages: this one, or the default in a long run. */
-  final int memory(int small) {
+  final int maxMessagesInMemory(int small) {
     return hasDefaultLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES : small;
   }
 
@@ -58,19 +58,20 @@ abstract class LaneRoomConformance extends FaultConformance {
     return new Connected(env().connect(reporting), reporting, opened -> {});
   }
 
-  final Traffic traffic() {
+  final Traffic newTraffic() {
     return new Traffic(env(), env().connected());
   }
 
   final Subscription subscribe(Place place) {
-    SubscriptionSpec spec = new SubscriptionSpec(place.topic(), place.group(), memory(64));
+    SubscriptionSpec spec =
+        new SubscriptionSpec(place.topic(), place.group(), maxMessagesInMemory(64));
     return env().transport().subscribe(spec, new IgnoringListener());
   }
 
   /** Polls once, checks the limits, and handles and accepts what arrived. */
-  private static List<Delivery> take(
+  private static List<Delivery> pollAndAccept(
       Subscription subscription, int max, IntUnaryOperator room, Traffic traffic) {
-    List<Delivery> polled = subscription.poll(max, room, WAIT);
+    List<Delivery> polled = subscription.poll(max, room, POLL_WAIT);
     assertTrue(polled.size() <= max, () -> polled.size() + " deliveries for a max of " + max);
     int[] counts = new int[Traffic.LANES];
     for (Delivery delivery : polled) {
@@ -86,23 +87,26 @@ abstract class LaneRoomConformance extends FaultConformance {
   }
 
   /** Takes messages until a poll returns none. */
-  private static void drain(Subscription subscription, IntUnaryOperator room, Traffic traffic) {
+  private static void pollUntilEmpty(
+      Subscription subscription, IntUnaryOperator room, Traffic traffic) {
     List<Delivery> polled;
     do {
-      polled = take(subscription, MAX_POLL, room, traffic);
+      polled = pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, room, traffic);
     } while (!polled.isEmpty());
   }
 
   @Test
   final void aLaneWithoutRoomWaitsAloneAndContinuesInOrder() {
-    Traffic traffic = traffic();
+    Traffic traffic = newTraffic();
     traffic.sendSpread(0, backlog());
     try (Subscription subscription = subscribe(traffic.place())) {
       // Lane 0 is paused in the middle of what was fetched for it.
       env()
           .await(
               "a first delivery",
-              () -> !take(subscription, MAX_POLL, lane -> 3, traffic).isEmpty(),
+              () ->
+                  !pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, lane -> 3, traffic)
+                      .isEmpty(),
               () -> "none");
       assertEquals(
           Traffic.LANES,
@@ -112,19 +116,19 @@ abstract class LaneRoomConformance extends FaultConformance {
       traffic.sendSpread(2, 100);
       traffic.awaitHandled(
           "the lanes with room",
-          Traffic.ofLanes(lane -> lane != 0),
-          () -> drain(subscription, lane -> lane * 7, traffic));
+          Traffic.keyFilterForLanes(lane -> lane != 0),
+          () -> pollUntilEmpty(subscription, lane -> lane * 7, traffic));
       traffic.awaitHandled(
           "the lane that has room again",
-          Traffic.ofLanes(lane -> lane == 0),
-          () -> drain(subscription, lane -> MAX_POLL / 2, traffic));
+          Traffic.keyFilterForLanes(lane -> lane == 0),
+          () -> pollUntilEmpty(subscription, lane -> MAX_DELIVERIES_PER_POLL / 2, traffic));
     }
   }
 
   @Test
   @Tag("long")
   final void aLaneThatNeverRunsEmptyLetsTheOthersTakeTurns() {
-    Traffic traffic = traffic();
+    Traffic traffic = newTraffic();
     for (int lane = 0; lane < Traffic.LANES; lane++) {
       traffic.sendSpread(lane, 20);
     }
@@ -134,7 +138,7 @@ abstract class LaneRoomConformance extends FaultConformance {
           .await(
               "10 deliveries of each lane",
               () -> {
-                for (Delivery delivery : take(subscription, 2, lane -> 2, traffic)) {
+                for (Delivery delivery : pollAndAccept(subscription, 2, lane -> 2, traffic)) {
                   counts[delivery.lane()]++;
                   traffic.sendSpread(delivery.lane(), 1);
                 }
@@ -147,16 +151,17 @@ abstract class LaneRoomConformance extends FaultConformance {
   @Test
   final void theSizeOfADeliveryCountsBodyKeyAndHeaders() {
     int part = 3_000;
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     Outgoing small = Samples.message(place.topic(), 0, "small");
-    Outgoing plain = Samples.message(place.topic(), 0, "k".repeat(part), Samples.bytes(part));
+    Outgoing plain =
+        Samples.message(place.topic(), 0, "k".repeat(part), Samples.bytesOfEveryValue(part));
     Map<String, String> headers = new HashMap<>(plain.headers());
     headers.put("note", "h".repeat(part));
     Outgoing large =
         new Outgoing(plain.messageId(), plain.topic(), 0, plain.key(), headers, plain.body());
-    env().confirmed(env().transport().send(small));
-    env().confirmed(env().transport().send(large));
-    Member member = env().worker(place);
+    env().awaitReceipt(env().transport().send(small));
+    env().awaitReceipt(env().transport().send(large));
+    Member member = env().startAcceptingMember(place);
     env().await("both messages", () -> member.arrivals().size() >= 2, member::texts);
     for (Arrival arrival : member.arrivals()) {
       int size = arrival.delivery().size();

@@ -70,59 +70,59 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class LongRetryConformance extends Conformance {
   private static final Duration BACKOFF = Duration.ofHours(1);
-  private static final int IN_MEMORY = 48;
+  private static final int MAX_MESSAGES_IN_MEMORY = 48;
 
   private RetryStore store = new InMemoryRetryStore();
 
   /** How far the clock of the store is ahead. */
-  private volatile Duration ahead = Duration.ZERO;
+  private volatile Duration storeClockOffset = Duration.ZERO;
 
   /** For subclasses. */
   protected LongRetryConformance() {}
 
   @BeforeEach
   final void createStore() {
-    ahead = Duration.ZERO;
-    InstantSource clock = () -> Instant.now().plus(ahead);
+    storeClockOffset = Duration.ZERO;
+    InstantSource clock = () -> Instant.now().plus(storeClockOffset);
     store = new InMemoryRetryStore(clock.withZone(ZoneOffset.UTC));
   }
 
   private void endBackoffs() {
-    ahead = BACKOFF;
+    storeClockOffset = BACKOFF;
   }
 
-  private Connected connected(Transport transport) {
+  private Connected toConnected(Transport transport) {
     return new Connected(transport, fixture().config(), opened -> {});
   }
 
-  private Traffic traffic() {
+  private Traffic newTraffic() {
     return new Traffic(env(), env().connected());
   }
 
   /** A member with a connection of its own, whose failed messages wait in the store. */
-  private ConsumerBuilder member(Place place) {
-    return member(connected(env().connect(fixture().config())), place);
+  private ConsumerBuilder memberBuilder(Place place) {
+    return memberBuilder(toConnected(env().connect(fixture().config())), place);
   }
 
-  private ConsumerBuilder member(Connected broker, Place place) {
+  private ConsumerBuilder memberBuilder(Connected broker, Place place) {
     return new ConsumerBuilder(broker, place.topic(), place.group())
         .retry(Retry.attempts(3).backoff(BACKOFF, BACKOFF))
         .retryStore(store, Duration.ofSeconds(1));
   }
 
-  private ReliableConsumer start(ConsumerBuilder member, Handler handler) {
+  private ReliableConsumer startMember(ConsumerBuilder member, Handler handler) {
     ReliableConsumer consumer = member.start(handler);
-    env().atEnd(() -> consumer.close(soon()));
+    env().addCleanup(() -> consumer.close(shortTimeout()));
     return consumer;
   }
 
-  private StoredKeys stored(Place place) {
+  private StoredKeys storedKeysOf(Place place) {
     return store.keys(place.topic(), place.group());
   }
 
   /** Waits until each message is handled or stored. */
   private void awaitHandledOrStored(Traffic traffic) {
-    StoredKeys stored = stored(traffic.place());
+    StoredKeys stored = storedKeysOf(traffic.place());
     Predicate<Map.Entry<String, Integer>> isStored =
         left ->
             stored.messages(left.getKey(), Integer.MAX_VALUE).stream()
@@ -133,8 +133,8 @@ public abstract class LongRetryConformance extends Conformance {
     env()
         .await(
             "each message to be handled or stored",
-            () -> traffic.left(any -> true).entrySet().stream().allMatch(isStored),
-            () -> "unhandled: " + traffic.left(any -> true) + "; " + stored.summary());
+            () -> traffic.unhandledByKey(any -> true).entrySet().stream().allMatch(isStored),
+            () -> "unhandled: " + traffic.unhandledByKey(any -> true) + "; " + stored.summary());
   }
 
   /** Closes the last member, and checks that it has left nothing at the broker. */
@@ -154,20 +154,21 @@ public abstract class LongRetryConformance extends Conformance {
 
   private void awaitDrained(Traffic traffic) {
     traffic.awaitHandled("the stored messages", any -> true);
-    StoredKeys stored = stored(traffic.place());
+    StoredKeys stored = storedKeysOf(traffic.place());
     env().await("an empty store", () -> stored.summary().messages() == 0, stored::summary);
   }
 
   @Test
   final void aLaneContinuesPastAFailingKeyWithMoreMessagesThanFitIntoMemory() {
-    Traffic traffic = traffic();
-    String failing = Traffic.keys("failing", 1, 1).get(0);
+    Traffic traffic = newTraffic();
+    String failing = Traffic.keysInLane("failing", 1, 1).get(0);
     AtomicBoolean broken = new AtomicBoolean(true);
-    traffic.sendRuns(List.of(failing), 3 * IN_MEMORY);
-    traffic.sendSpread(1, IN_MEMORY);
+    traffic.sendRuns(List.of(failing), 3 * MAX_MESSAGES_IN_MEMORY);
+    traffic.sendSpread(1, MAX_MESSAGES_IN_MEMORY);
     ReliableConsumer consumer =
-        start(
-            member(traffic.place()).maxInMemory(IN_MEMORY, ConsumerBuilder.DEFAULT_MAX_BYTES),
+        startMember(
+            memberBuilder(traffic.place())
+                .maxInMemory(MAX_MESSAGES_IN_MEMORY, ConsumerBuilder.DEFAULT_MAX_BYTES),
             message -> {
               boolean first = message.text().equals("1");
               if (first && broken.get() && message.key().orElseThrow().equals(failing)) {
@@ -178,7 +179,7 @@ public abstract class LongRetryConformance extends Conformance {
     traffic.awaitHandled("the other keys of the lane", key -> !key.equals(failing));
     awaitHandledOrStored(traffic);
     awaitNoBacklog(traffic.place());
-    assertEquals(Map.of(failing, 3 * IN_MEMORY), traffic.left(any -> true));
+    assertEquals(Map.of(failing, 3 * MAX_MESSAGES_IN_MEMORY), traffic.unhandledByKey(any -> true));
     broken.set(false);
     endBackoffs();
     awaitDrained(traffic);
@@ -187,15 +188,15 @@ public abstract class LongRetryConformance extends Conformance {
 
   @Test
   final void aMemberThatGetsALaneBackOvertakesNothingThatAnotherHasStored() {
-    Traffic traffic = traffic();
-    StoredKeys stored = stored(traffic.place());
-    ReliableConsumer first = start(member(traffic.place()), traffic::handle);
+    Traffic traffic = newTraffic();
+    StoredKeys stored = storedKeysOf(traffic.place());
+    ReliableConsumer first = startMember(memberBuilder(traffic.place()), traffic::handle);
     traffic.sendRuns(keyOfEachLane("before"), 1);
     traffic.awaitHandled("a message of each lane", any -> true);
 
     ReliableConsumer second =
-        start(
-            member(traffic.place()),
+        startMember(
+            memberBuilder(traffic.place()),
             message -> {
               throw new IOException("this member fails on purpose");
             });
@@ -223,22 +224,22 @@ public abstract class LongRetryConformance extends Conformance {
   private static List<String> keyOfEachLane(String name) {
     List<String> keys = new ArrayList<>();
     for (int lane = 0; lane < Traffic.LANES; lane++) {
-      keys.addAll(Traffic.keys(name, lane, 1));
+      keys.addAll(Traffic.keysInLane(name, lane, 1));
     }
     return keys;
   }
 
   @Test
   final void parkedKeysSurviveARestartAndAreEditedRetriedAndSkippedForOneGroup() {
-    Traffic traffic = traffic();
+    Traffic traffic = newTraffic();
     Place place = traffic.place();
-    Place other = place.of(place.group() + "-other");
-    Place dead = env().place(1);
+    Place other = place.withGroup(place.group() + "-other");
+    Place dead = env().createTopic(1);
     env()
         .transport()
         .admin()
         .ensure(new TopicSpec(place.topic(), Traffic.LANES, List.of(place.group(), other.group())));
-    StoredKeys stored = stored(place);
+    StoredKeys stored = storedKeysOf(place);
     List<String> keys = List.of("edited", "retried", "skipped");
     Set<String> failing = ConcurrentHashMap.newKeySet();
     failing.addAll(keys);
@@ -252,18 +253,25 @@ public abstract class LongRetryConformance extends Conformance {
         };
 
     traffic.sendRuns(keys, 2);
-    ReliableConsumer before = start(member(place).deadLetters(dead.topic()).parkKey(), handler);
+    ReliableConsumer before =
+        startMember(memberBuilder(place).deadLetters(dead.topic()).parkKey(), handler);
     awaitHandledOrStored(traffic);
     before.close(fixture().patience());
-    ReliableConsumer after = start(member(place).deadLetters(dead.topic()).parkKey(), handler);
+    ReliableConsumer after =
+        startMember(memberBuilder(place).deadLetters(dead.topic()).parkKey(), handler);
     Texts theirs = new Texts();
-    ReliableConsumer neighbour = start(member(other).deadLetters(dead.topic()).parkKey(), theirs);
+    ReliableConsumer neighbour =
+        startMember(memberBuilder(other).deadLetters(dead.topic()).parkKey(), theirs);
     traffic.sendRuns(keys, 1);
     awaitHandledOrStored(traffic);
     List<String> all = List.of("1", "2", "3");
     Map<String, List<String>> sent = Map.of("edited", all, "retried", all, "skipped", all);
-    env().await("the other group's messages", () -> theirs.first().equals(sent), theirs::first);
-    assertEquals(Map.of(), ours.first(), "handled while parked");
+    env()
+        .await(
+            "the other group's messages",
+            () -> theirs.distinctTextsByKey().equals(sent),
+            theirs::distinctTextsByKey);
+    assertEquals(Map.of(), ours.distinctTextsByKey(), "handled while parked");
     assertEquals(Set.copyOf(keys), after.parkedKeys());
     assertEquals(Set.of(), neighbour.parkedKeys());
 
@@ -277,11 +285,12 @@ public abstract class LongRetryConformance extends Conformance {
     env().await("an empty store", () -> stored.summary().messages() == 0, stored::summary);
     assertEquals(
         Map.of("edited", List.of("one", "2", "3"), "retried", all, "skipped", List.of("2", "3")),
-        ours.first());
-    assertEquals(List.of(skipped), letters(dead, 1).stream().map(Received::id).distinct().toList());
+        ours.distinctTextsByKey());
+    assertEquals(
+        List.of(skipped), awaitDeadLetters(dead, 1).stream().map(Received::id).distinct().toList());
     assertAllAcknowledged(place, after);
     assertAllAcknowledged(other, neighbour);
-    assertEquals(sent, theirs.first());
+    assertEquals(sent, theirs.distinctTextsByKey());
   }
 
   /** A handler that records its messages. */
@@ -294,7 +303,7 @@ public abstract class LongRetryConformance extends Conformance {
     }
 
     /** The texts of each key, in the order of their first success. */
-    Map<String, List<String>> first() {
+    Map<String, List<String>> distinctTextsByKey() {
       return handled.stream()
           .map(message -> Map.entry(message.key().orElseThrow(), message.text()))
           .distinct()
@@ -304,8 +313,8 @@ public abstract class LongRetryConformance extends Conformance {
     }
   }
 
-  private List<Received> letters(Place dead, int count) {
-    Member reader = env().worker(dead);
+  private List<Received> awaitDeadLetters(Place dead, int count) {
+    Member reader = env().startAcceptingMember(dead);
     env().await(count + " dead letters", () -> reader.arrivals().size() >= count, reader::texts);
     return reader.arrivals().stream().map(arrival -> arrival.delivery().asReceived()).toList();
   }
@@ -314,23 +323,23 @@ public abstract class LongRetryConformance extends Conformance {
   final void aStoredMessageOfAnotherClientMakesTheSameDeadLetterAsOneThatWasNotStored() {
     Optional<PlainClient> client = fixture().plainClient();
     Assumptions.assumeTrue(client.isPresent(), "the fixture has no plain client");
-    Place place = env().place(1, 2);
+    Place place = env().createTopic(1, 2);
     int count;
     try (PlainClient plain = client.get()) {
       count = plain.features().size();
       plain.features().forEach(feature -> plain.write(place.topic(), feature));
     }
-    Place direct = env().place(1);
-    start(
-        member(place.of(place.groups().get(1))).deadLetters(direct.topic()),
+    Place direct = env().createTopic(1);
+    startMember(
+        memberBuilder(place.withGroup(place.groups().get(1))).deadLetters(direct.topic()),
         message -> {
           throw new Unprocessable("it fails on purpose");
         });
-    Place indirect = env().place(1);
+    Place indirect = env().createTopic(1);
     Set<String> delivered = ConcurrentHashMap.newKeySet();
     AtomicBoolean waits = new AtomicBoolean(true);
-    start(
-        member(place).deadLetters(indirect.topic()),
+    startMember(
+        memberBuilder(place).deadLetters(indirect.topic()),
         message -> {
           if (waits.get()) {
             delivered.add(message.id() + " " + message.origin().position());
@@ -338,13 +347,13 @@ public abstract class LongRetryConformance extends Conformance {
           }
           throw new Unprocessable("it fails on purpose");
         });
-    StoredKeys stored = stored(place);
+    StoredKeys stored = storedKeysOf(place);
     env().await(count + " stored", () -> stored.summary().messages() >= count, stored::summary);
     waits.set(false);
     endBackoffs();
 
-    List<Received> letters = letters(indirect, count);
-    assertEquals(described(letters(direct, count)), described(letters));
+    List<Received> letters = awaitDeadLetters(indirect, count);
+    assertEquals(describeMessages(awaitDeadLetters(direct, count)), describeMessages(letters));
     // Ids and positions are not compared with the other group's, since a broker may give each
     // delivery its own.
     assertEquals(
@@ -355,35 +364,39 @@ public abstract class LongRetryConformance extends Conformance {
   }
 
   /** Everything of these messages that their first producer wrote, with the types of values. */
-  private static List<String> described(List<Received> messages) {
-    return messages.stream().map(LongRetryConformance::described).sorted().toList();
+  private static List<String> describeMessages(List<Received> messages) {
+    return messages.stream().map(LongRetryConformance::describeMessage).sorted().toList();
   }
 
-  private static String described(Received message) {
+  private static String describeMessage(Received message) {
     RawMessage raw = message.raw();
     List<String> headers =
         raw.headers().stream()
             .filter(header -> !header.name().startsWith("bowline-"))
             .sorted(Comparator.comparing(RawMessage.Header::name))
-            .map(header -> header.name() + "=" + header.value().map(LongRetryConformance::typed))
+            .map(
+                header ->
+                    header.name()
+                        + "="
+                        + header.value().map(LongRetryConformance::describeWithType))
             .toList();
     return "key %s %s, headers %s, properties %s, body %s"
         .formatted(
             message.key(),
-            raw.key().map(LongRetryConformance::typed),
+            raw.key().map(LongRetryConformance::describeWithType),
             headers,
             new TreeMap<>(raw.properties()),
-            raw.hasBody() ? typed(message.body()) : "none");
+            raw.hasBody() ? describeWithType(message.body()) : "none");
   }
 
-  private static String typed(Object value) {
+  private static String describeWithType(Object value) {
     Object shown = value instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : value;
     return value.getClass().getSimpleName() + " " + shown;
   }
 
   @Test
   final void healthyMessagesCostNoCallOfTheStoreExceptOneForEachPollOfSharedLanes() {
-    Traffic traffic = traffic();
+    Traffic traffic = newTraffic();
     Map<String, Integer> calls = new ConcurrentHashMap<>();
     Interceptor counter =
         (method, call) -> {
@@ -395,15 +408,16 @@ public abstract class LongRetryConformance extends Conformance {
     ToIntFunction<String> count = method -> calls.getOrDefault(method, 0);
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     Connected broker =
-        connected(counter.around(Transport.class, env().transport()))
+        toConnected(counter.wrap(Transport.class, env().transport()))
             .telemetry(Telemetry.NONE.meters(meters));
     boolean alone;
-    try (Subscription any = env().subscribe(env().place(1))) {
+    try (Subscription any = env().subscribe(env().createTopic(1))) {
       alone = any.holdsLanesAlone();
     }
-    store = counter.around(RetryStore.class, store);
+    store = counter.wrap(RetryStore.class, store);
     long start = System.nanoTime();
-    ReliableConsumer consumer = start(member(broker, traffic.place()), traffic::handle);
+    ReliableConsumer consumer =
+        startMember(memberBuilder(broker, traffic.place()), traffic::handle);
     for (int round = 0; round < 3 * Traffic.LANES; round++) {
       traffic.sendSpread(round % Traffic.LANES, 40);
       traffic.awaitHandled("healthy messages", any -> true);

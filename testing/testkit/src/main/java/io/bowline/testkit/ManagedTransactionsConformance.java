@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class ManagedTransactionsConformance {
   /** Stands for the row of the inbox, which is written through the connection. */
-  private final String record = "record " + UUID.randomUUID();
+  private final String inboxRow = "record " + UUID.randomUUID();
 
   private final String effect = "effect " + UUID.randomUUID();
 
@@ -96,7 +96,7 @@ public abstract class ManagedTransactionsConformance {
 
   @Test
   final void workThatReturnsIsCommitted() throws Exception {
-    run(this::write);
+    run(this::writeBothRows);
 
     assertRows(1, "after work that returned");
   }
@@ -107,7 +107,7 @@ public abstract class ManagedTransactionsConformance {
     assertRolledBack(
         failure,
         connection -> {
-          write(connection);
+          writeBothRows(connection);
           throw failure;
         });
   }
@@ -118,7 +118,7 @@ public abstract class ManagedTransactionsConformance {
     assertRolledBack(
         failure,
         connection -> {
-          write(connection);
+          writeBothRows(connection);
           throw failure;
         });
   }
@@ -129,7 +129,7 @@ public abstract class ManagedTransactionsConformance {
     assertRolledBack(
         failure,
         connection -> {
-          write(connection);
+          writeBothRows(connection);
           throw failure;
         });
   }
@@ -145,7 +145,7 @@ public abstract class ManagedTransactionsConformance {
     try {
       run(
           connection -> {
-            write(connection);
+            writeBothRows(connection);
             assertThrows(RuntimeException.class, this::fail);
             caught.set(true);
           });
@@ -168,21 +168,21 @@ public abstract class ManagedTransactionsConformance {
     assertRows(0, "after " + failure);
   }
 
-  private void write(Connection connection) throws Exception {
+  private void writeBothRows(Connection connection) throws Exception {
     try (PreparedStatement insert =
         connection.prepareStatement("insert into bowline_kit_effect (effect) values (?)")) {
-      insert.setString(1, record);
+      insert.setString(1, inboxRow);
       insert.executeUpdate();
     }
     insert(effect);
   }
 
   private void assertRows(int expected, String when) throws SQLException {
-    assertEquals(expected, rows(record), "Rows written through the connection, " + when);
-    assertEquals(expected, rows(effect), "Rows written by the application, " + when);
+    assertEquals(expected, countRows(inboxRow), "Rows written through the connection, " + when);
+    assertEquals(expected, countRows(effect), "Rows written by the application, " + when);
   }
 
-  private int rows(String text) throws SQLException {
+  private int countRows(String text) throws SQLException {
     try (Connection connection = database().getConnection();
         PreparedStatement count =
             connection.prepareStatement(

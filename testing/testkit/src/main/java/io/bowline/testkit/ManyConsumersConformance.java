@@ -37,7 +37,7 @@ public abstract class ManyConsumersConformance extends Conformance {
   private static final Duration ROUND_TRIP = Duration.ofMillis(60);
 
   /** How long the consumers stay idle: long enough for several rounds of every periodic check. */
-  private static final Duration IDLE = Duration.ofSeconds(45);
+  private static final Duration IDLE_TIME = Duration.ofSeconds(45);
 
   /** For subclasses. */
   protected ManyConsumersConformance() {}
@@ -47,13 +47,13 @@ public abstract class ManyConsumersConformance extends Conformance {
     Optional<Proxied> proxied = fixture().proxied();
     assumeTrue(proxied.isPresent(), "this broker has no proxy");
     FaultProxy link = proxied.orElseThrow().proxy();
-    List<Place> places = Stream.generate(() -> env().place(LANES)).limit(CONSUMERS).toList();
-    env().atEnd(link::forward);
+    List<Place> places = Stream.generate(() -> env().createTopic(LANES)).limit(CONSUMERS).toList();
+    env().addCleanup(link::forward);
     link.latency(ROUND_TRIP.dividedBy(2));
 
     long starting = System.nanoTime();
-    Bowline service = connect(proxied.orElseThrow().address());
-    env().atEnd(service::close);
+    Bowline service = connectWithMetrics(proxied.orElseThrow().address());
+    env().addCleanup(service::close);
     Set<String> handled = ConcurrentHashMap.newKeySet();
     List<ReliableConsumer> consumers = new ArrayList<>();
     for (Place place : places) {
@@ -71,12 +71,12 @@ public abstract class ManyConsumersConformance extends Conformance {
     long closing = System.nanoTime();
     service.close();
     System.out.printf("[bowline] %d consumers closed in %d ms%n", CONSUMERS, millisSince(closing));
-    assertEquals(List.of(), otherThan(Status.CLOSED, consumers));
-    link.awaitOpenAtMost(0, env().patience());
+    assertEquals(List.of(), healthsOtherThan(Status.CLOSED, consumers));
+    link.awaitOpenAtMost(0, env().awaitTimeout());
   }
 
   /** Connects with metrics, as in production: each consumer then also asks for its backlog. */
-  private Bowline connect(String address) {
+  private Bowline connectWithMetrics(String address) {
     TransportConfig config = fixture().config();
     Bowline.Builder builder = Bowline.at(address).metrics(new SimpleMeterRegistry());
     config.properties().forEach(builder::property);
@@ -85,9 +85,9 @@ public abstract class ManyConsumersConformance extends Conformance {
 
   private void assertEachReceives(List<Place> places, String text, Set<String> handled) {
     List<String> topics = places.stream().map(Place::topic).toList();
-    places.forEach(to -> env().confirmed(env().sendKeyed(to, "k", to.topic() + text)));
+    places.forEach(to -> env().awaitReceipt(env().sendKeyed(to, "k", to.topic() + text)));
     Patience.until(
-        env().patience(),
+        env().awaitTimeout(),
         "each consumer has handled the message '" + text + "'",
         () -> topics.stream().allMatch(topic -> handled.contains(topic + text)),
         () -> topics.stream().filter(topic -> !handled.contains(topic + text)).toList());
@@ -95,16 +95,16 @@ public abstract class ManyConsumersConformance extends Conformance {
 
   private void assertStayUp(List<ReliableConsumer> consumers) {
     Patience.until(
-        env().patience(),
+        env().awaitTimeout(),
         "all consumers are UP",
-        () -> otherThan(Status.UP, consumers).isEmpty(),
-        () -> otherThan(Status.UP, consumers));
+        () -> healthsOtherThan(Status.UP, consumers).isEmpty(),
+        () -> healthsOtherThan(Status.UP, consumers));
     List<Health> unwell = new ArrayList<>();
-    Patience.holdsWithin(IDLE, () -> unwell.addAll(otherThan(Status.UP, consumers)));
+    Patience.holdsWithin(IDLE_TIME, () -> unwell.addAll(healthsOtherThan(Status.UP, consumers)));
     assertEquals(List.of(), unwell, "the health of idle consumers");
   }
 
-  private static List<Health> otherThan(Status status, List<ReliableConsumer> consumers) {
+  private static List<Health> healthsOtherThan(Status status, List<ReliableConsumer> consumers) {
     return consumers.stream()
         .map(ReliableConsumer::health)
         .filter(health -> health.status() != status)

@@ -58,18 +58,18 @@ public abstract class OutageConformance extends FaultConformance {
 
   @Test
   final void anOfflineTopicLeavesRoomInTheWindowForOthers() {
-    int window = isLong() ? ProducerBuilder.DEFAULT_WINDOW_MESSAGES : 512;
-    Place offline = env().place(Traffic.LANES);
-    Place healthy = env().place(Traffic.LANES);
-    List<String> keys = keys().limit(KEYS).toList();
+    int window = isLongRun() ? ProducerBuilder.DEFAULT_WINDOW_MESSAGES : 512;
+    Place offline = env().createTopic(Traffic.LANES);
+    Place healthy = env().createTopic(Traffic.LANES);
+    List<String> keys = endlessKeys().limit(KEYS).toList();
     ReliableProducer producer =
-        open(producer().window(window, ProducerBuilder.DEFAULT_WINDOW_BYTES));
-    env().confirmed(producer.send(first(offline)));
-    BrokerFault outage = strike(fixture().topicOutage(offline.topic()));
-    List<Message> burst = messages(offline, keys, window + window / 4);
+        openProducer(producerBuilder().window(window, ProducerBuilder.DEFAULT_WINDOW_BYTES));
+    env().awaitReceipt(producer.send(warmUpMessage(offline)));
+    BrokerFault outage = startOutageOrSkip(fixture().topicOutage(offline.topic()));
+    List<Message> burst = messagesWithKeys(offline, keys, window + window / 4);
     List<CompletableFuture<Receipt>> waiting = new CopyOnWriteArrayList<>();
     Thread caller = new Thread(() -> burst.forEach(one -> waiting.add(producer.send(one))));
-    env().atEnd(caller::interrupt);
+    env().addCleanup(caller::interrupt);
     caller.start();
     env()
         .await(
@@ -77,7 +77,7 @@ public abstract class OutageConformance extends FaultConformance {
             () ->
                 waiting.size() > window * 7 / 8 && caller.getState() == Thread.State.TIMED_WAITING,
             waiting::size);
-    messages(healthy, keys, 100).forEach(one -> env().confirmed(producer.send(one)));
+    messagesWithKeys(healthy, keys, 100).forEach(one -> env().awaitReceipt(producer.send(one)));
     assertTrue(waiting.size() <= window, "the window took more sends than it holds");
     assertNoneEnded(waiting);
     outage.heal();
@@ -85,39 +85,39 @@ public abstract class OutageConformance extends FaultConformance {
         .forEach(
             i -> {
               env().await("room in the window", () -> waiting.size() > i, waiting::size);
-              env().confirmed(waiting.get(i));
+              env().awaitReceipt(waiting.get(i));
             });
   }
 
   @Test
   final void aRefusedLanePausesAndProbesWhileOthersContinue() {
-    Place place = env().place(Traffic.LANES);
+    Place place = env().createTopic(Traffic.LANES);
     Optional<BrokerFault> ofLane = fixture().laneOutage(place.topic(), 0);
-    Place healthy = ofLane.isPresent() ? place : env().place(Traffic.LANES);
+    Place healthy = ofLane.isPresent() ? place : env().createTopic(Traffic.LANES);
     MeterRegistry meters = new SimpleMeterRegistry();
     // A client may repeat a refused send by itself until the confirm timeout.
-    Connected broker = connect(fixture().config().confirmTimeout(soon()));
+    Connected broker = connect(fixture().config().confirmTimeout(shortTimeout()));
     ReliableProducer producer =
-        open(new ProducerBuilder(broker.telemetry(Telemetry.NONE.meters(meters)), "shop"));
+        openProducer(new ProducerBuilder(broker.telemetry(Telemetry.NONE.meters(meters)), "shop"));
     Gauge paused = meters.get("bowline.producer.paused.lanes").gauge();
-    env().confirmed(producer.send(first(place)));
-    BrokerFault outage = strike(ofLane.or(() -> fixture().topicOutage(place.topic())));
-    List<Message> refused = messages(place, Traffic.keys("refused", 0, 50), 150);
+    env().awaitReceipt(producer.send(warmUpMessage(place)));
+    BrokerFault outage = startOutageOrSkip(ofLane.or(() -> fixture().topicOutage(place.topic())));
+    List<Message> refused = messagesWithKeys(place, Traffic.keysInLane("refused", 0, 50), 150);
     long begun = System.nanoTime();
     List<CompletableFuture<Receipt>> waiting = refused.stream().map(producer::send).toList();
     env().await("the lane to pause", () -> paused.value() > 0, () -> "no paused lane");
-    last(aWhile());
+    letTimePass(faultDuration());
     double retries =
         meters.get("bowline.producer.retries").tag("topic", place.topic()).counter().count();
-    assertTrue(retries <= fewAttempts(refused, begun), () -> retries + " attempts failed");
-    messages(healthy, Traffic.keys("healthy", 1, 50), 150).stream()
+    assertTrue(retries <= maxExpectedAttempts(refused, begun), () -> retries + " attempts failed");
+    messagesWithKeys(healthy, Traffic.keysInLane("healthy", 1, 50), 150).stream()
         .map(producer::send)
         .toList()
-        .forEach(env()::confirmed);
+        .forEach(env()::awaitReceipt);
     assertNoneEnded(waiting);
     outage.heal();
-    waiting.forEach(env()::confirmed);
-    long most = refused.size() + fewAttempts(refused, begun);
+    waiting.forEach(env()::awaitReceipt);
+    long most = refused.size() + maxExpectedAttempts(refused, begun);
     env().await("the pause to end", () -> paused.value() == 0, paused::value);
     long copies =
         receiveInOrder(place, refused).arrivals().stream()
@@ -130,21 +130,21 @@ public abstract class OutageConformance extends FaultConformance {
 
   @Test
   final void aRelayPassesAnOfflineTopicAndParksOnlyAFaultyMessage() {
-    Place offline = env().place(Traffic.LANES);
-    Place healthy = env().place(Traffic.LANES);
+    Place offline = env().createTopic(Traffic.LANES);
+    Place healthy = env().createTopic(Traffic.LANES);
     InMemoryOutboxStore outbox = new InMemoryOutboxStore("orders");
-    ProducerBuilder producer = producer().window(KEYS / 2, 2L * fixture().tooLarge());
+    ProducerBuilder producer = producerBuilder().window(KEYS / 2, 2L * fixture().tooLarge());
     OutboxRelay relay = OutboxRelay.of(outbox, producer).backoff(BACKOFF, BACKOFF).start();
-    env().atEnd(() -> relay.close(soon()));
-    outbox.append(List.of(first(offline)));
+    env().addCleanup(() -> relay.close(shortTimeout()));
+    outbox.append(List.of(warmUpMessage(offline)));
     awaitRows(outbox, 0);
-    BrokerFault outage = strike(fixture().topicOutage(offline.topic()));
+    BrokerFault outage = startOutageOrSkip(fixture().topicOutage(offline.topic()));
     // All rows are in one lane of the outbox, the healthy ones last.
     List<String> keys =
-        keys().filter(key -> Lanes.of(key, outbox.lanes()) == 0).limit(KEYS + 1).toList();
+        endlessKeys().filter(key -> Lanes.of(key, outbox.lanes()) == 0).limit(KEYS + 1).toList();
     Message faulty = Message.to(healthy.topic()).id("faulty").key(keys.get(KEYS));
-    List<Message> others = messages(healthy, keys.subList(0, 50), 150);
-    outbox.append(messages(offline, keys.subList(0, KEYS), ROWS));
+    List<Message> others = messagesWithKeys(healthy, keys.subList(0, 50), 150);
+    outbox.append(messagesWithKeys(offline, keys.subList(0, KEYS), ROWS));
     outbox.append(List.of(faulty.body(new byte[fixture().tooLarge()])));
     outbox.append(others);
     receiveInOrder(healthy, others);
@@ -159,12 +159,12 @@ public abstract class OutageConformance extends FaultConformance {
    * The most attempts that a paused lane may make: one for each message that was in flight when it
    * paused, and one for each back-off.
    */
-  private static long fewAttempts(List<Message> refused, long begun) {
+  private static long maxExpectedAttempts(List<Message> refused, long startNanos) {
     // The back-offs count twice, since jitter shortens them.
-    return refused.size() + 2 * (System.nanoTime() - begun) / BACKOFF.toNanos();
+    return refused.size() + 2 * (System.nanoTime() - startNanos) / BACKOFF.toNanos();
   }
 
-  private ProducerBuilder producer() {
+  private ProducerBuilder producerBuilder() {
     return new ProducerBuilder(connect(fixture().config()), "shop");
   }
 
@@ -173,20 +173,20 @@ public abstract class OutageConformance extends FaultConformance {
     return new Connected(env().connect(reporting), reporting, opened -> {});
   }
 
-  private ReliableProducer open(ProducerBuilder builder) {
+  private ReliableProducer openProducer(ProducerBuilder builder) {
     ReliableProducer producer =
         builder
             .retry(Retry.forever().backoff(BACKOFF, BACKOFF))
             .deadline(Duration.ofDays(1))
-            .maxBlock(env().patience())
+            .maxBlock(env().awaitTimeout())
             .open();
-    env().atEnd(() -> producer.close(Duration.ZERO));
+    env().addCleanup(() -> producer.close(Duration.ZERO));
     return producer;
   }
 
-  private BrokerFault strike(Optional<BrokerFault> outage) {
+  private BrokerFault startOutageOrSkip(Optional<BrokerFault> outage) {
     Assumptions.assumeTrue(outage.isPresent(), "no way to take a topic offline");
-    BrokerFault fault = healedAtLast(outage.get());
+    BrokerFault fault = withHealAtTestEnd(outage.get());
     fault.strike();
     return fault;
   }
@@ -195,16 +195,16 @@ public abstract class OutageConformance extends FaultConformance {
    * The message that is sent before an outage: a client that first sees a topic in one may be slow
    * to see its end.
    */
-  private static Message first(Place place) {
+  private static Message warmUpMessage(Place place) {
     return Message.to(place.topic()).id("first").text("first");
   }
 
-  private static Stream<String> keys() {
+  private static Stream<String> endlessKeys() {
     return Stream.iterate(0, i -> i + 1).map(i -> "key-" + i);
   }
 
   /** Messages with these keys in turn. Each has its own text, which begins with its key. */
-  private static List<Message> messages(Place place, List<String> keys, int count) {
+  private static List<Message> messagesWithKeys(Place place, List<String> keys, int count) {
     List<Message> messages = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       String key = keys.get(i % keys.size());
@@ -232,14 +232,15 @@ public abstract class OutageConformance extends FaultConformance {
   /** Waits for these messages, and checks the order in which those of each key first arrive. */
   private Member receiveInOrder(Place place, List<Message> sent) {
     List<String> texts = sent.stream().map(one -> new String(one.body(), UTF_8)).toList();
-    Member member = env().worker(place);
+    Member member = env().startAcceptingMember(place);
     env().awaitTexts(member, texts.toArray(String[]::new));
     assertEquals(
-        byKey(texts.stream()), byKey(member.texts().stream().distinct().filter(texts::contains)));
+        groupByKey(texts.stream()),
+        groupByKey(member.texts().stream().distinct().filter(texts::contains)));
     return member;
   }
 
-  private static Map<String, List<String>> byKey(Stream<String> texts) {
+  private static Map<String, List<String>> groupByKey(Stream<String> texts) {
     return texts.collect(Collectors.groupingBy(text -> text.substring(0, text.indexOf(' '))));
   }
 }

@@ -59,14 +59,14 @@ import org.junit.jupiter.api.Test;
  * {@link #cancel}; otherwise their tests are skipped.
  */
 public abstract class OutboxStoreConformance {
-  private static final Duration LONG = Duration.ofMinutes(10);
-  private static final Duration SHORT = Duration.ofMillis(500);
-  private static final int MANY = 10_000;
-  private static final long ALL_BYTES = Long.MAX_VALUE;
+  private static final Duration LONG_LEASE = Duration.ofMinutes(10);
+  private static final Duration SHORT_LEASE = Duration.ofMillis(500);
+  private static final int MANY_ROWS = 10_000;
+  private static final long NO_BYTE_LIMIT = Long.MAX_VALUE;
 
   private static final Instant PAST = Instant.parse("2001-01-01T00:00:00Z");
   private static final Instant FUTURE = Instant.parse("2901-01-01T00:00:00Z");
-  private static final String NO_SCHEDULE = "it has no scheduled sends";
+  private static final String NO_SCHEDULING_REASON = "it has no scheduled sends";
 
   private final String name = "outbox-" + UUID.randomUUID();
 
@@ -85,17 +85,17 @@ public abstract class OutboxStoreConformance {
    * @throws IllegalArgumentException if a message with this id is scheduled
    */
   protected void schedule(String name, Message message, Instant due) {
-    abort(NO_SCHEDULE);
+    abort(NO_SCHEDULING_REASON);
   }
 
   /** Changes the due time of a message and commits that; false if it is not scheduled. */
   protected boolean reschedule(String name, String id, Instant due) {
-    return abort(NO_SCHEDULE);
+    return abort(NO_SCHEDULING_REASON);
   }
 
   /** Cancels a message and commits that; false if it is not scheduled. */
   protected boolean cancel(String name, String id) {
-    return abort(NO_SCHEDULE);
+    return abort(NO_SCHEDULING_REASON);
   }
 
   /**
@@ -111,41 +111,42 @@ public abstract class OutboxStoreConformance {
    * The longest wait for a condition. The tests of this kit shorten it, since their broken stores
    * never fulfil the condition.
    */
-  Duration patience() {
+  Duration awaitTimeout() {
     return Patience.limit();
   }
 
-  private OutboxStore open() {
+  private OutboxStore openStore() {
     return open(name);
   }
 
-  private void append(Message... messages) {
+  private void appendMessages(Message... messages) {
     append(name, List.of(messages));
   }
 
-  private static Message message(String id) {
+  private static Message messageWithId(String id) {
     return Message.to("beans.deduct").id(id).text("of " + id);
   }
 
-  private static Message keyed(String key, String id) {
-    return message(id).key(key);
+  private static Message keyedMessage(String key, String id) {
+    return messageWithId(id).key(key);
   }
 
-  private static String relay() {
+  private static String newRelayName() {
     return "relay-" + UUID.randomUUID();
   }
 
   /** Registers a relay, and takes all free lanes for it. */
-  private List<LaneLease> takeAll(OutboxStore store, String relay, Duration lease) {
+  private List<LaneLease> takeAllLanes(OutboxStore store, String relay, Duration lease) {
     store.beat(relay, lease);
     return store.take(relay, store.lanes(), lease);
   }
 
-  private static List<OutboxRow> read(OutboxStore store, LaneLease lease) {
-    return read(store, lease, MANY, ALL_BYTES);
+  private static List<OutboxRow> readAllRows(OutboxStore store, LaneLease lease) {
+    return readAllRows(store, lease, MANY_ROWS, NO_BYTE_LIMIT);
   }
 
-  private static List<OutboxRow> read(OutboxStore store, LaneLease lease, int most, long bytes) {
+  private static List<OutboxRow> readAllRows(
+      OutboxStore store, LaneLease lease, int most, long bytes) {
     return readFirst(store, List.of(lease), most, bytes).getOrDefault(lease, List.of());
   }
 
@@ -176,28 +177,32 @@ public abstract class OutboxStoreConformance {
         .collect(Collectors.toMap(OutboxRow::id, row -> row.message().id().orElseThrow()));
   }
 
-  private static List<String> ids(List<OutboxRow> rows) {
+  private static List<String> messageIds(List<OutboxRow> rows) {
     return rows.stream().map(row -> row.message().id().orElseThrow()).toList();
   }
 
-  private static List<String> idsOf(OutboxStore store, List<LaneLease> leases) {
-    return leases.stream().flatMap(lease -> ids(read(store, lease)).stream()).sorted().toList();
+  private static List<String> readMessageIds(OutboxStore store, List<LaneLease> leases) {
+    return leases.stream()
+        .flatMap(lease -> messageIds(readAllRows(store, lease)).stream())
+        .sorted()
+        .toList();
   }
 
   /** The lease of the lane with messages; there must be exactly one. */
-  private static LaneLease full(OutboxStore store, List<LaneLease> leases) {
-    List<LaneLease> full = leases.stream().filter(lease -> !read(store, lease).isEmpty()).toList();
+  private static LaneLease onlyLaneWithMessages(OutboxStore store, List<LaneLease> leases) {
+    List<LaneLease> full =
+        leases.stream().filter(lease -> !readAllRows(store, lease).isEmpty()).toList();
     assertEquals(1, full.size(), () -> "lanes with messages: " + full);
     return full.get(0);
   }
 
-  private List<LaneLease> awaitTaken(OutboxStore store, String relay) {
+  private List<LaneLease> awaitAllLanesTaken(OutboxStore store, String relay) {
     List<LaneLease> taken = new ArrayList<>();
     Patience.until(
-        patience(),
+        awaitTimeout(),
         "all lanes are taken",
         () -> {
-          taken.addAll(takeAll(store, relay, LONG));
+          taken.addAll(takeAllLanes(store, relay, LONG_LEASE));
           return taken.size() == store.lanes();
         },
         () -> taken);
@@ -207,46 +212,49 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void eachLaneIsLentToOneRelayAtATime() {
-    OutboxStore store = open();
-    String one = relay();
-    String two = relay();
-    assertEquals(store.lanes(), store.beat(one, LONG).free());
-    List<LaneLease> first = store.take(one, 3, LONG);
+    OutboxStore store = openStore();
+    String one = newRelayName();
+    String two = newRelayName();
+    assertEquals(store.lanes(), store.beat(one, LONG_LEASE).free());
+    List<LaneLease> first = store.take(one, 3, LONG_LEASE);
     assertEquals(3, first.size());
-    List<LaneLease> rest = takeAll(open(), two, LONG);
+    List<LaneLease> rest = takeAllLanes(openStore(), two, LONG_LEASE);
     assertEquals(store.lanes() - 3, rest.size());
-    assertEquals(Set.copyOf(first), Set.copyOf(store.beat(one, LONG).mine()));
-    assertEquals(Set.copyOf(rest), Set.copyOf(store.beat(two, LONG).mine()));
-    assertEquals(List.of(), store.take(one, store.lanes(), LONG));
+    assertEquals(Set.copyOf(first), Set.copyOf(store.beat(one, LONG_LEASE).mine()));
+    assertEquals(Set.copyOf(rest), Set.copyOf(store.beat(two, LONG_LEASE).mine()));
+    assertEquals(List.of(), store.take(one, store.lanes(), LONG_LEASE));
   }
 
   @Test
   final void ofRelaysThatTakeAtOnceOneHasEachLane() throws Exception {
-    List<LaneLease> taken = Concurrently.collect(4, thread -> takeAll(open(), relay(), LONG));
-    assertEquals(open().lanes(), taken.stream().map(LaneLease::lane).distinct().count());
-    assertEquals(open().lanes(), taken.size());
+    List<LaneLease> taken =
+        Concurrently.collect(4, thread -> takeAllLanes(openStore(), newRelayName(), LONG_LEASE));
+    assertEquals(openStore().lanes(), taken.stream().map(LaneLease::lane).distinct().count());
+    assertEquals(openStore().lanes(), taken.size());
   }
 
   @Test
   final void aRelayReadsNothingOfALaneThatAnotherHasTaken() {
-    OutboxStore store = open();
-    List<LaneLease> lost = takeAll(store, relay(), SHORT);
-    List<LaneLease> taken = awaitTaken(open(), relay());
-    append(keyed("user-7", "1"));
-    assertEquals(List.of("1"), idsOf(store, taken));
-    assertEquals(List.of(), idsOf(store, lost));
-    readFirst(store, lost, MANY, ALL_BYTES).values().forEach(rows -> assertEquals(List.of(), rows));
+    OutboxStore store = openStore();
+    List<LaneLease> lost = takeAllLanes(store, newRelayName(), SHORT_LEASE);
+    List<LaneLease> taken = awaitAllLanesTaken(openStore(), newRelayName());
+    appendMessages(keyedMessage("user-7", "1"));
+    assertEquals(List.of("1"), readMessageIds(store, taken));
+    assertEquals(List.of(), readMessageIds(store, lost));
+    readFirst(store, lost, MANY_ROWS, NO_BYTE_LIMIT)
+        .values()
+        .forEach(rows -> assertEquals(List.of(), rows));
   }
 
   @Test
   final void aLaneWhoseLeaseIsOverIsTakenWithAGreaterEpochAndNotBefore() {
-    OutboxStore store = open();
+    OutboxStore store = openStore();
     long begun = System.nanoTime();
-    List<LaneLease> first = new ArrayList<>(takeAll(store, relay(), SHORT));
+    List<LaneLease> first = new ArrayList<>(takeAllLanes(store, newRelayName(), SHORT_LEASE));
     first.sort(Comparator.comparing(LaneLease::lane));
-    List<LaneLease> second = awaitTaken(open(), relay());
+    List<LaneLease> second = awaitAllLanesTaken(openStore(), newRelayName());
     Duration passed = Duration.ofNanos(System.nanoTime() - begun);
-    assertTrue(passed.plusMillis(50).compareTo(SHORT) >= 0, () -> "over after " + passed);
+    assertTrue(passed.plusMillis(50).compareTo(SHORT_LEASE) >= 0, () -> "over after " + passed);
     for (int i = 0; i < first.size(); i++) {
       assertTrue(first.get(i).epoch() < second.get(i).epoch());
     }
@@ -254,54 +262,57 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aHeartbeatRenewsTheLeasesOfItsRelay() {
-    OutboxStore store = open();
-    String relay = relay();
-    List<LaneLease> mine = takeAll(store, relay, SHORT);
-    Standing renewed = store.beat(relay, LONG);
+    OutboxStore store = openStore();
+    String relay = newRelayName();
+    List<LaneLease> mine = takeAllLanes(store, relay, SHORT_LEASE);
+    Standing renewed = store.beat(relay, LONG_LEASE);
     assertEquals(Set.copyOf(mine), Set.copyOf(renewed.mine()));
-    String marker = relay();
+    String marker = newRelayName();
     OutboxStore other = open("outbox-" + UUID.randomUUID());
-    List<LaneLease> over = takeAll(other, marker, SHORT);
-    assertEquals(over.size(), awaitTaken(other, relay()).size());
-    assertEquals(List.of(), takeAll(open(), relay(), LONG));
+    List<LaneLease> over = takeAllLanes(other, marker, SHORT_LEASE);
+    assertEquals(over.size(), awaitAllLanesTaken(other, newRelayName()).size());
+    assertEquals(List.of(), takeAllLanes(openStore(), newRelayName(), LONG_LEASE));
   }
 
   @Test
   final void relaysAreCountedAsLongAsTheyLive() {
-    OutboxStore store = open();
-    String one = relay();
-    String two = relay();
-    assertEquals(1, store.beat(one, LONG).relays());
-    assertEquals(2, store.beat(two, LONG).relays());
-    assertEquals(2, store.beat(one, LONG).relays());
+    OutboxStore store = openStore();
+    String one = newRelayName();
+    String two = newRelayName();
+    assertEquals(1, store.beat(one, LONG_LEASE).relays());
+    assertEquals(2, store.beat(two, LONG_LEASE).relays());
+    assertEquals(2, store.beat(one, LONG_LEASE).relays());
     store.leave(two);
-    assertEquals(1, store.beat(one, LONG).relays());
+    assertEquals(1, store.beat(one, LONG_LEASE).relays());
   }
 
   @Test
   final void releasedLanesAreFreeAtOnce() {
-    OutboxStore store = open();
-    String one = relay();
-    List<LaneLease> all = takeAll(store, one, LONG);
+    OutboxStore store = openStore();
+    String one = newRelayName();
+    List<LaneLease> all = takeAllLanes(store, one, LONG_LEASE);
     store.giveBack(all.subList(0, 2));
-    assertEquals(store.lanes() - 2, store.beat(one, LONG).mine().size());
-    String two = relay();
-    assertEquals(2, takeAll(store, two, LONG).size());
+    assertEquals(store.lanes() - 2, store.beat(one, LONG_LEASE).mine().size());
+    String two = newRelayName();
+    assertEquals(2, takeAllLanes(store, two, LONG_LEASE).size());
     store.giveBack(all.subList(0, 2)); // these lanes belong to the other relay by now
-    assertEquals(2, store.beat(two, LONG).mine().size());
+    assertEquals(2, store.beat(two, LONG_LEASE).mine().size());
     store.leave(one);
-    assertEquals(store.lanes() - 2, store.take(two, store.lanes(), LONG).size());
+    assertEquals(store.lanes() - 2, store.take(two, store.lanes(), LONG_LEASE).size());
   }
 
   @Test
   final void aMessageIsReadAsItWasAppended() {
     String odd = "\u00e4\u4e2d\ud83d\ude00 'quoted' \"twice\"; -- \\ % _ \u0000";
     Message sent =
-        keyed(odd, odd + "x".repeat(300)).header("first", odd).header("second", "").body(bytes());
-    append(sent);
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    OutboxRow row = read(store, full(store, leases)).get(0);
+        keyedMessage(odd, odd + "x".repeat(300))
+            .header("first", odd)
+            .header("second", "")
+            .body(largeBinaryBody());
+    appendMessages(sent);
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    OutboxRow row = readAllRows(store, onlyLaneWithMessages(store, leases)).get(0);
     assertEquals(sent.topic(), row.message().topic());
     assertEquals(sent.id(), row.message().id());
     assertEquals(sent.key(), row.message().key());
@@ -309,7 +320,7 @@ public abstract class OutboxStoreConformance {
     assertArrayEquals(sent.body(), row.message().body());
   }
 
-  private static byte[] bytes() {
+  private static byte[] largeBinaryBody() {
     byte[] all = new byte[70_000];
     for (int i = 0; i < all.length; i++) {
       all[i] = (byte) i;
@@ -319,57 +330,68 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aKeyLiesInOneLaneInTheOrderOfAppending() {
-    append(keyed("k", "1"), keyed("k", "2"));
-    append(keyed("k", "3"));
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    LaneLease lane = full(store, leases);
-    assertEquals(List.of("1", "2", "3"), ids(read(store, lane)));
-    assertEquals(List.of("1", "2", "3"), ids(read(store, lane)), "nothing was finished");
+    appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"));
+    appendMessages(keyedMessage("k", "3"));
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    LaneLease lane = onlyLaneWithMessages(store, leases);
+    assertEquals(List.of("1", "2", "3"), messageIds(readAllRows(store, lane)));
+    assertEquals(
+        List.of("1", "2", "3"), messageIds(readAllRows(store, lane)), "nothing was finished");
   }
 
   @Test
   final void aReadIsBoundedByRowsAndBytesAndGivesOneAtLeast() {
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
-    OutboxStore store = open();
-    LaneLease lane = full(store, takeAll(store, relay(), LONG));
-    assertEquals(List.of("1", "2"), ids(read(store, lane, 2, ALL_BYTES)));
-    assertEquals(List.of("1"), ids(read(store, lane, MANY, 1)));
+    appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
+    OutboxStore store = openStore();
+    LaneLease lane = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    assertEquals(List.of("1", "2"), messageIds(readAllRows(store, lane, 2, NO_BYTE_LIMIT)));
+    assertEquals(List.of("1"), messageIds(readAllRows(store, lane, MANY_ROWS, 1)));
   }
 
   @Test
   final void onlyRowsThatAreKnownWithTheirMessagesAreLeftOut() {
     String longId = "5".repeat(255) + "x";
-    append(keyed("k", "late"), keyed("k", "2"), keyed("k", "restored"), keyed("k", "4"));
-    append(keyed("k", longId), keyed("k", "new"));
-    OutboxStore store = open();
-    LaneLease lane = full(store, takeAll(store, relay(), LONG));
-    List<Long> rows = read(store, lane).stream().map(OutboxRow::id).toList();
+    appendMessages(
+        keyedMessage("k", "late"),
+        keyedMessage("k", "2"),
+        keyedMessage("k", "restored"),
+        keyedMessage("k", "4"));
+    appendMessages(keyedMessage("k", longId), keyedMessage("k", "new"));
+    OutboxStore store = openStore();
+    LaneLease lane = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    List<Long> rows = readAllRows(store, lane).stream().map(OutboxRow::id).toList();
     Map<Long, String> known =
         Map.of(rows.get(1), "2", rows.get(2), "3", rows.get(3), "4", rows.get(4), longId);
-    assertEquals(List.of("late", "restored", "new"), unknown(store, lane, known, MANY, ALL_BYTES));
-    assertEquals(List.of("late", "restored"), unknown(store, lane, known, 2, ALL_BYTES));
-    assertEquals(List.of("late"), unknown(store, lane, Map.of(), MANY, 1));
+    assertEquals(
+        List.of("late", "restored", "new"),
+        readUnknownIds(store, lane, known, MANY_ROWS, NO_BYTE_LIMIT));
+    assertEquals(List.of("late", "restored"), readUnknownIds(store, lane, known, 2, NO_BYTE_LIMIT));
+    assertEquals(List.of("late"), readUnknownIds(store, lane, Map.of(), MANY_ROWS, 1));
   }
 
   @Test
   final void knownRowsHideNoOthersAndTheFirstLaneGetsTheBytes() {
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    LaneLease lane = full(store, leases);
-    List<OutboxRow> rows = read(store, lane);
+    appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    LaneLease lane = onlyLaneWithMessages(store, leases);
+    List<OutboxRow> rows = readAllRows(store, lane);
     Map<Long, String> known = new HashMap<>(Map.of(rows.get(0).id(), "1", rows.get(1).id(), "2"));
-    assertEquals(List.of("3"), unknown(store, lane, known, 1, ALL_BYTES));
+    assertEquals(List.of("3"), readUnknownIds(store, lane, known, 1, NO_BYTE_LIMIT));
     known.put(rows.get(2).id(), "3");
-    assertEquals(Map.of(), readUnknown(store, List.of(new LaneRead(lane, known, 0, 1)), ALL_BYTES));
+    assertEquals(
+        Map.of(), readUnknown(store, List.of(new LaneRead(lane, known, 0, 1)), NO_BYTE_LIMIT));
 
-    append(IntStream.range(0, 64).mapToObj(i -> keyed("k" + i, "m" + i)).toArray(Message[]::new));
+    appendMessages(
+        IntStream.range(0, 64)
+            .mapToObj(i -> keyedMessage("k" + i, "m" + i))
+            .toArray(Message[]::new));
     List<LaneRead> descending =
         store.ready(lane.relay()).stream()
             .sorted(Comparator.reverseOrder())
             .flatMap(ready -> leases.stream().filter(lease -> lease.lane() == ready))
-            .map(lease -> new LaneRead(lease, Map.of(), 0, MANY))
+            .map(lease -> new LaneRead(lease, Map.of(), 0, MANY_ROWS))
             .toList();
     Map<LaneLease, List<OutboxRow>> cut = readUnknown(store, descending, 1);
     assertEquals(descending.size(), cut.size(), "lanes with rows, also if no bytes were left");
@@ -379,8 +401,8 @@ public abstract class OutboxStoreConformance {
   @Test
   final void tenTimesTheBacklogAndHistoryCostAtMostHalfAsMuchAgain() {
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
     appendAndSendHalf(store, leases, 0, 800);
     long small = readsOfSending(store, leases);
 
@@ -391,9 +413,9 @@ public abstract class OutboxStoreConformance {
   }
 
   private void appendAndSendHalf(OutboxStore store, List<LaneLease> leases, int from, int to) {
-    append(name, IntStream.range(from, to).mapToObj(i -> keyed("k" + i, "m" + i)).toList());
+    append(name, IntStream.range(from, to).mapToObj(i -> keyedMessage("k" + i, "m" + i)).toList());
     for (LaneLease lease : leases) {
-      List<OutboxRow> rows = read(store, lease);
+      List<OutboxRow> rows = readAllRows(store, lease);
       assertTrue(finish(store, lease, rows.subList(0, rows.size() / 2)));
     }
   }
@@ -406,7 +428,7 @@ public abstract class OutboxStoreConformance {
     for (int round = 0; round < 2; round++) {
       List<LaneRead> lanes = new ArrayList<>();
       known.forEach((lease, rows) -> lanes.add(new LaneRead(lease, Map.copyOf(rows), 0, 1)));
-      Map<LaneLease, List<OutboxRow>> found = readUnknown(store, lanes, ALL_BYTES);
+      Map<LaneLease, List<OutboxRow>> found = readUnknown(store, lanes, NO_BYTE_LIMIT);
       known.forEach(
           (lease, rows) ->
               found
@@ -417,49 +439,60 @@ public abstract class OutboxStoreConformance {
     return reads().orElseThrow() - before;
   }
 
-  private static List<String> unknown(
+  private static List<String> readUnknownIds(
       OutboxStore store, LaneLease lane, Map<Long, String> known, int most, long bytes) {
     LaneRead read = new LaneRead(lane, known, 0, most);
-    return ids(readUnknown(store, List.of(read), bytes).getOrDefault(lane, List.of()));
+    return messageIds(readUnknown(store, List.of(read), bytes).getOrDefault(lane, List.of()));
   }
 
   @Test
   final void theLanesOfARelayInWhichMessagesWaitAreReady() {
-    OutboxStore store = open();
-    String one = relay();
-    List<LaneLease> leases = takeAll(store, one, LONG);
+    OutboxStore store = openStore();
+    String one = newRelayName();
+    List<LaneLease> leases = takeAllLanes(store, one, LONG_LEASE);
     assertEquals(List.of(), store.ready(one));
-    append(keyed("k", "1"));
-    assertEquals(List.of(full(store, leases).lane()), store.ready(one));
-    assertEquals(List.of(), store.ready(relay()));
+    appendMessages(keyedMessage("k", "1"));
+    assertEquals(List.of(onlyLaneWithMessages(store, leases).lane()), store.ready(one));
+    assertEquals(List.of(), store.ready(newRelayName()));
     assertEquals(List.of(), open("outbox-" + UUID.randomUUID()).ready(one));
   }
 
   @Test
   final void theFirstOfAllLanesAreReadTogetherAsOneByOne() {
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"), keyed("other", "4"), message("5"));
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    Map<LaneLease, List<OutboxRow>> first = readFirst(store, leases, 2, ALL_BYTES);
+    appendMessages(
+        keyedMessage("k", "1"),
+        keyedMessage("k", "2"),
+        keyedMessage("k", "3"),
+        keyedMessage("other", "4"),
+        messageWithId("5"));
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    Map<LaneLease, List<OutboxRow>> first = readFirst(store, leases, 2, NO_BYTE_LIMIT);
     for (LaneLease lease : leases) {
       assertEquals(
-          ids(read(store, lease, 2, ALL_BYTES)), ids(first.getOrDefault(lease, List.of())));
+          messageIds(readAllRows(store, lease, 2, NO_BYTE_LIMIT)),
+          messageIds(first.getOrDefault(lease, List.of())));
     }
-    assertEquals(Map.of(), readFirst(store, List.of(), 2, ALL_BYTES));
-    Map<LaneLease, List<OutboxRow>> cut = readFirst(store, leases, MANY, 1);
+    assertEquals(Map.of(), readFirst(store, List.of(), 2, NO_BYTE_LIMIT));
+    Map<LaneLease, List<OutboxRow>> cut = readFirst(store, leases, MANY_ROWS, 1);
     assertEquals(1, cut.values().stream().mapToInt(List::size).sum());
     leases.stream()
-        .filter(lease -> !read(store, lease).isEmpty())
+        .filter(lease -> !readAllRows(store, lease).isEmpty())
         .forEach(lease -> assertTrue(cut.containsKey(lease), () -> lease + " not in " + cut));
   }
 
   @Test
   final void aBatchFinishDeletesOnlyInLeasedLanes() {
-    append(keyed("k", "1"), keyed("other", "2"), message("3"), message("4"), message("5"));
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
+    appendMessages(
+        keyedMessage("k", "1"),
+        keyedMessage("other", "2"),
+        messageWithId("3"),
+        messageWithId("4"),
+        messageWithId("5"));
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
     Map<LaneLease, Map<Long, String>> all = new HashMap<>();
-    readFirst(store, leases, MANY, ALL_BYTES)
+    readFirst(store, leases, MANY_ROWS, NO_BYTE_LIMIT)
         .forEach((lease, rows) -> all.put(lease, messageIdsByRow(rows)));
     LaneLease left = all.keySet().iterator().next();
     store.giveBack(List.of(left));
@@ -470,80 +503,86 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aFinishDeletesOnlyItsMessages() {
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
-    OutboxStore store = open();
-    LaneLease lane = full(store, takeAll(store, relay(), LONG));
-    List<OutboxRow> rows = read(store, lane);
+    appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
+    OutboxStore store = openStore();
+    LaneLease lane = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    List<OutboxRow> rows = readAllRows(store, lane);
     List<OutboxRow> confirmed = List.of(rows.get(0), rows.get(2));
     assertTrue(finish(store, lane, confirmed));
-    assertEquals(List.of("2"), ids(read(store, lane)));
+    assertEquals(List.of("2"), messageIds(readAllRows(store, lane)));
     assertTrue(finish(store, lane, confirmed), "it may be repeated");
-    assertEquals(List.of("2"), ids(read(open(), lane)));
+    assertEquals(List.of("2"), messageIds(readAllRows(openStore(), lane)));
   }
 
   @Test
   final void aFinishUnderAnEarlierEpochChangesNothing() {
-    append(keyed("k", "1"));
-    OutboxStore store = open();
-    LaneLease late = full(store, takeAll(store, relay(), SHORT));
-    List<OutboxRow> rows = read(store, late);
-    List<LaneLease> next = awaitTaken(open(), relay());
+    appendMessages(keyedMessage("k", "1"));
+    OutboxStore store = openStore();
+    LaneLease late = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), SHORT_LEASE));
+    List<OutboxRow> rows = readAllRows(store, late);
+    List<LaneLease> next = awaitAllLanesTaken(openStore(), newRelayName());
     assertFalse(finish(store, late, rows));
     assertFalse(store.park(late, rows.get(0), "a test"));
-    assertEquals(List.of("1"), idsOf(store, next));
-    assertEquals(List.of(), store.parked(MANY));
+    assertEquals(List.of("1"), readMessageIds(store, next));
+    assertEquals(List.of(), store.parked(MANY_ROWS));
   }
 
   @Test
   final void aFinishAfterTheReleaseOfTheLaneChangesNothing() {
-    append(keyed("k", "1"));
-    OutboxStore store = open();
-    LaneLease lane = full(store, takeAll(store, relay(), LONG));
-    List<OutboxRow> rows = read(store, lane);
+    appendMessages(keyedMessage("k", "1"));
+    OutboxStore store = openStore();
+    LaneLease lane = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    List<OutboxRow> rows = readAllRows(store, lane);
     store.giveBack(List.of(lane));
     assertFalse(finish(store, lane, rows));
     assertEquals(1, store.pending().rows());
 
-    List<LaneLease> again = takeAll(store, lane.relay(), LONG); // only the epoch differs
+    List<LaneLease> again = takeAllLanes(store, lane.relay(), LONG_LEASE); // only the epoch differs
     assertEquals(Set.of(lane), store.finishMessages(Map.of(lane, Map.of(rows.get(0).id(), "1"))));
     assertFalse(store.park(lane, rows.get(0), "a test"));
     store.giveBack(List.of(lane));
-    assertEquals(List.of("1"), idsOf(store, again));
+    assertEquals(List.of("1"), readMessageIds(store, again));
   }
 
   @Test
   final void aFinishAfterTheLeaseIsValidUntilTheNextLease() {
-    append(keyed("k", "1"));
-    OutboxStore store = open();
-    LaneLease lane = full(store, takeAll(store, relay(), Duration.ofMillis(1)));
-    assertTrue(finish(store, lane, read(store, lane)));
+    appendMessages(keyedMessage("k", "1"));
+    OutboxStore store = openStore();
+    LaneLease lane =
+        onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), Duration.ofMillis(1)));
+    assertTrue(finish(store, lane, readAllRows(store, lane)));
     assertEquals(0, store.pending().rows());
   }
 
   @Test
   final void aParkedKeyIsPutAsideWithAllOfItAndNoOther() {
-    append(keyed("k", "1"), keyed("k", "2"), keyed("other", "3"), message("4"));
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    park(store, leases, "1");
-    append(keyed("k", "5"), keyed("other", "6"));
-    assertEquals(List.of("3", "4", "6"), idsOf(store, leases));
-    assertEquals(List.of("3", "4", "6"), idsOf(open(), leases));
+    appendMessages(
+        keyedMessage("k", "1"),
+        keyedMessage("k", "2"),
+        keyedMessage("other", "3"),
+        messageWithId("4"));
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    parkMessage(store, leases, "1");
+    appendMessages(keyedMessage("k", "5"), keyedMessage("other", "6"));
+    assertEquals(List.of("3", "4", "6"), readMessageIds(store, leases));
+    assertEquals(List.of("3", "4", "6"), readMessageIds(openStore(), leases));
     assertEquals(6, store.pending().rows());
     assertEquals(1, store.pending().parked());
-    Parked parked = store.parked(MANY).get(0);
+    Parked parked = store.parked(MANY_ROWS).get(0);
     assertEquals("k", parked.key());
     assertEquals("1", parked.messageId());
     assertEquals("too large", parked.reason());
   }
 
-  private static void park(OutboxStore store, List<LaneLease> leases, String id) {
-    park(store, leases, id, "too large");
+  private static void parkMessage(OutboxStore store, List<LaneLease> leases, String id) {
+    parkMessage(store, leases, id, "too large");
   }
 
-  private static void park(OutboxStore store, List<LaneLease> leases, String id, String reason) {
+  private static void parkMessage(
+      OutboxStore store, List<LaneLease> leases, String id, String reason) {
     for (LaneLease lease : leases) {
-      for (OutboxRow row : read(store, lease)) {
+      for (OutboxRow row : readAllRows(store, lease)) {
         if (row.message().id().orElseThrow().equals(id)) {
           assertTrue(store.park(lease, row, reason));
           assertTrue(store.park(lease, row, reason), "it may be repeated");
@@ -557,35 +596,35 @@ public abstract class OutboxStoreConformance {
   @Test
   final void parkedKeysAreFoundByTheirReason() {
     List<String> reasons = List.of("no_route a", "no_route a", "no_route b", "no route c");
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
     for (int i = 0; i < reasons.size(); i++) {
-      append(keyed("k" + i, "m" + i));
-      park(store, leases, "m" + i, reasons.get(i));
+      appendMessages(keyedMessage("k" + i, "m" + i));
+      parkMessage(store, leases, "m" + i, reasons.get(i));
     }
-    List<Parked> oneOfEach = store.parkedFor("no_route", 1, MANY);
+    List<Parked> oneOfEach = store.parkedFor("no_route", 1, MANY_ROWS);
     assertEquals(reasons.subList(1, 3), oneOfEach.stream().map(Parked::reason).sorted().toList());
-    List<Parked> ofOne = store.parkedFor("no_route a", MANY, MANY);
+    List<Parked> ofOne = store.parkedFor("no_route a", MANY_ROWS, MANY_ROWS);
     assertEquals(List.of("k0", "k1"), ofOne.stream().map(Parked::key).sorted().toList());
-    assertEquals(ofOne.get(1).since(), store.parkedFor("no_route a", 1, MANY).get(0).since());
-    assertEquals(2, store.parkedFor("no", MANY, 2).size());
+    assertEquals(ofOne.get(1).since(), store.parkedFor("no_route a", 1, MANY_ROWS).get(0).since());
+    assertEquals(2, store.parkedFor("no", MANY_ROWS, 2).size());
   }
 
   @Test
   final void unparkedMessagesKeepTheirOrder() {
-    append(keyed("k", "1"), keyed("k", "2"));
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    park(store, leases, "1");
-    append(keyed("k", "3"));
-    assertEquals(List.of(), idsOf(store, leases));
-    String token = store.parked(MANY).get(0).token();
-    append(keyed("k", "4"));
-    assertTrue(open().unpark(token));
+    appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"));
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    parkMessage(store, leases, "1");
+    appendMessages(keyedMessage("k", "3"));
+    assertEquals(List.of(), readMessageIds(store, leases));
+    String token = store.parked(MANY_ROWS).get(0).token();
+    appendMessages(keyedMessage("k", "4"));
+    assertTrue(openStore().unpark(token));
     assertFalse(store.unpark(token));
-    List<OutboxRow> rows = read(store, full(store, leases));
-    assertEquals(List.of("1", "2", "3", "4"), ids(rows));
-    assertEquals(List.of(), store.parked(MANY));
+    List<OutboxRow> rows = readAllRows(store, onlyLaneWithMessages(store, leases));
+    assertEquals(List.of("1", "2", "3", "4"), messageIds(rows));
+    assertEquals(List.of(), store.parked(MANY_ROWS));
     List<Long> numbers = rows.stream().map(OutboxRow::number).toList();
     assertEquals(numbers.stream().sorted().toList(), numbers);
     assertTrue(!store.numbered() || new HashSet<>(numbers).size() == 4, numbers::toString);
@@ -593,27 +632,27 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void onlyTheRefusedMessageIsCorrectedOrDroppedAndNoNumberIsMissing() {
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    park(store, leases, "1");
-    String token = store.parked(MANY).get(0).token();
+    appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    parkMessage(store, leases, "1");
+    String token = store.parked(MANY_ROWS).get(0).token();
     try {
-      assertEquals(List.of("1", "2"), ids(store.parkedRows(token, 2, ALL_BYTES)));
-      assertEquals(List.of("1"), ids(store.parkedRows(token, MANY, 1)));
+      assertEquals(List.of("1", "2"), messageIds(store.parkedRows(token, 2, NO_BYTE_LIMIT)));
+      assertEquals(List.of("1"), messageIds(store.parkedRows(token, MANY_ROWS, 1)));
       assertFalse(store.drop(token, "2", "kit"));
-      assertFalse(store.correct(token, keyed("other", "1"), "kit"));
-      assertTrue(store.correct(token, keyed("k", "1").body(new byte[1]), "kit"));
+      assertFalse(store.correct(token, keyedMessage("other", "1"), "kit"));
+      assertTrue(store.correct(token, keyedMessage("k", "1").body(new byte[1]), "kit"));
     } catch (UnsupportedOperationException optional) {
       Assumptions.abort("it cannot change parked messages");
     }
-    park(store, leases, "2");
-    assertTrue(open().drop(token, "2", "kit"));
+    parkMessage(store, leases, "2");
+    assertTrue(openStore().drop(token, "2", "kit"));
     assertFalse(store.drop(token, "2", "kit"));
     assertEquals(Optional.empty(), store.findParked(token));
-    append(keyed("k", "4"));
-    List<OutboxRow> rows = read(store, full(store, leases));
-    assertEquals(List.of("1", "3", "4"), ids(rows));
+    appendMessages(keyedMessage("k", "4"));
+    List<OutboxRow> rows = readAllRows(store, onlyLaneWithMessages(store, leases));
+    assertEquals(List.of("1", "3", "4"), messageIds(rows));
     assertEquals(1, rows.get(0).message().body().length);
     List<Long> numbers = store.numbered() ? List.of(1L, 2L, 3L) : List.of(0L, 0L, 0L);
     assertEquals(numbers, rows.stream().map(OutboxRow::number).toList());
@@ -621,27 +660,31 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aMessageWithoutKeyIsParkedAlone() {
-    append(message("1"), message("2"));
-    OutboxStore store = open();
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    park(store, leases, "1");
-    assertEquals(List.of("2"), idsOf(store, leases));
-    assertTrue(store.unpark(store.parked(MANY).get(0).token()));
-    assertEquals(List.of("1", "2"), idsOf(store, leases));
+    appendMessages(messageWithId("1"), messageWithId("2"));
+    OutboxStore store = openStore();
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    parkMessage(store, leases, "1");
+    assertEquals(List.of("2"), readMessageIds(store, leases));
+    assertTrue(store.unpark(store.parked(MANY_ROWS).get(0).token()));
+    assertEquals(List.of("1", "2"), readMessageIds(store, leases));
   }
 
-  private SeekableOutboxStore seekable() {
-    OutboxStore store = open();
+  private SeekableOutboxStore openSeekableOrSkip() {
+    OutboxStore store = openStore();
     assumeTrue(store instanceof SeekableOutboxStore, "it cannot read from an id on");
     return (SeekableOutboxStore) store;
   }
 
   @Test
   final void aLaneIsReadBehindAnId() {
-    SeekableOutboxStore store = seekable();
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"), keyed("k", "4"));
-    LaneLease lease = full(store, takeAll(store, relay(), LONG));
-    List<OutboxRow> rows = read(store, lease);
+    SeekableOutboxStore store = openSeekableOrSkip();
+    appendMessages(
+        keyedMessage("k", "1"),
+        keyedMessage("k", "2"),
+        keyedMessage("k", "3"),
+        keyedMessage("k", "4"));
+    LaneLease lease = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    List<OutboxRow> rows = readAllRows(store, lease);
     assertEquals(List.of("1", "2"), idsAfter(store, lease, 0));
     assertEquals(List.of("2", "3"), idsAfter(store, lease, rows.get(0).id()));
     assertEquals(List.of(), idsAfter(store, lease, rows.get(3).id()));
@@ -661,81 +704,88 @@ public abstract class OutboxStoreConformance {
       SeekableOutboxStore store, LaneLease lease, long id, Set<SequenceKey> except) {
     LaneSeek seek =
         new LaneSeek(new LaneRead(lease, Map.of(), 0, 2), id + 1, except, LaneSeek.Sum.NEVER);
-    return ids(store.readFrom(List.of(seek), ALL_BYTES).rows().getOrDefault(lease, List.of()));
+    return messageIds(
+        store.readFrom(List.of(seek), NO_BYTE_LIMIT).rows().getOrDefault(lease, List.of()));
   }
 
   private static long sumOfIds(SeekableOutboxStore store, LaneLease lease, long last) {
     LaneSeek seek =
         new LaneSeek(new LaneRead(lease, Map.of(), 0, 1), last, Set.of(), LaneSeek.Sum.ALWAYS);
     return Objects.requireNonNull(
-        store.readFrom(List.of(seek), ALL_BYTES).sums().get(lease), "the sum that was asked for");
+        store.readFrom(List.of(seek), NO_BYTE_LIMIT).sums().get(lease),
+        "the sum that was asked for");
   }
 
   @Test
   final void theSumOfIdsIsThatOfTheWaitingRowsOfALane() {
-    SeekableOutboxStore store = seekable();
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
-    List<LaneLease> leases = takeAll(store, relay(), LONG);
-    LaneLease lease = full(store, leases);
-    long first = read(store, lease).get(0).id();
-    long second = read(store, lease).get(1).id();
+    SeekableOutboxStore store = openSeekableOrSkip();
+    appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
+    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    LaneLease lease = onlyLaneWithMessages(store, leases);
+    long first = readAllRows(store, lease).get(0).id();
+    long second = readAllRows(store, lease).get(1).id();
     for (LaneLease one : leases) {
       assertEquals(one.equals(lease) ? first + second : 0, sumOfIds(store, one, second));
     }
-    assertTrue(finish(store, lease, read(store, lease, 1, ALL_BYTES)));
+    assertTrue(finish(store, lease, readAllRows(store, lease, 1, NO_BYTE_LIMIT)));
     assertEquals(second, sumOfIds(store, lease, second));
   }
 
   @Test
   final void aReadFromAnIdLeavesKnownRowsOutOfItsRowsAndItsSum() {
-    SeekableOutboxStore store = seekable();
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"), keyed("k", "4"), keyed("k", "5"));
-    LaneLease lease = full(store, takeAll(store, relay(), LONG));
-    List<Long> ids = read(store, lease).stream().map(OutboxRow::id).toList();
+    SeekableOutboxStore store = openSeekableOrSkip();
+    appendMessages(
+        keyedMessage("k", "1"),
+        keyedMessage("k", "2"),
+        keyedMessage("k", "3"),
+        keyedMessage("k", "4"),
+        keyedMessage("k", "5"));
+    LaneLease lease = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    List<Long> ids = readAllRows(store, lease).stream().map(OutboxRow::id).toList();
     long from = ids.get(2);
     Map<Long, String> known = new HashMap<>(Map.of(ids.get(0), "1", from, "3", ids.get(3), "4"));
-    LaneRead read = new LaneRead(lease, known, 0, MANY);
+    LaneRead read = new LaneRead(lease, known, 0, MANY_ROWS);
     List<LaneSeek> seek = List.of(new LaneSeek(read, from, Set.of(), LaneSeek.Sum.WITH_ROWS));
     Map<LaneLease, Long> sum = Map.of(lease, ids.get(1) + from);
 
     LanePages pages = store.readFrom(seek, 1);
-    assertEquals(List.of("5"), ids(pages.rows().getOrDefault(lease, List.of())));
+    assertEquals(List.of("5"), messageIds(pages.rows().getOrDefault(lease, List.of())));
     assertEquals(sum, pages.sums());
     Set<SequenceKey> own =
-        Set.of(new SequenceKey(read(store, lease).get(0).message().topic(), "k"));
+        Set.of(new SequenceKey(readAllRows(store, lease).get(0).message().topic(), "k"));
     LaneSeek search = new LaneSeek(read, from, own, LaneSeek.Sum.NEVER);
-    assertEquals(Map.of(), store.readFrom(List.of(search), ALL_BYTES).rows());
+    assertEquals(Map.of(), store.readFrom(List.of(search), NO_BYTE_LIMIT).rows());
 
     assertEquals(
         Set.of(), store.finishMessages(Map.of(lease, Map.of(ids.get(0), "1", ids.get(4), "5"))));
-    assertEquals(Map.of(), store.readFrom(seek, ALL_BYTES).rows());
+    assertEquals(Map.of(), store.readFrom(seek, NO_BYTE_LIMIT).rows());
     LaneSeek always = new LaneSeek(read, from, Set.of(), LaneSeek.Sum.ALWAYS);
-    assertEquals(new LanePages(Map.of(), sum), store.readFrom(List.of(always), ALL_BYTES));
+    assertEquals(new LanePages(Map.of(), sum), store.readFrom(List.of(always), NO_BYTE_LIMIT));
 
     known.put(from, "before a restore");
-    pages = store.readFrom(List.of(always), ALL_BYTES);
-    assertEquals(List.of("3"), ids(pages.rows().getOrDefault(lease, List.of())));
+    pages = store.readFrom(List.of(always), NO_BYTE_LIMIT);
+    assertEquals(List.of("3"), messageIds(pages.rows().getOrDefault(lease, List.of())));
   }
 
   @Test
   @SuppressWarnings("deprecation")
   final void deprecatedMethodsWorkIfTheyAreImplemented() {
-    append(keyed("k", "1"), keyed("k", "2"), keyed("k", "3"));
-    OutboxStore store = open();
-    LaneLease lease = full(store, takeAll(store, relay(), LONG));
-    long first = read(store, lease).get(0).id();
+    appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
+    OutboxStore store = openStore();
+    LaneLease lease = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    long first = readAllRows(store, lease).get(0).id();
     try {
-      assertEquals(List.of("1", "2"), ids(store.read(lease, 2, ALL_BYTES)));
+      assertEquals(List.of("1", "2"), messageIds(store.read(lease, 2, NO_BYTE_LIMIT)));
       if (store instanceof SeekableOutboxStore seekable) {
-        var after = seekable.readAfter(Map.of(lease, first), 1, ALL_BYTES);
-        assertEquals(List.of("2"), ids(after.getOrDefault(lease, List.of())));
+        var after = seekable.readAfter(Map.of(lease, first), 1, NO_BYTE_LIMIT);
+        assertEquals(List.of("2"), messageIds(after.getOrDefault(lease, List.of())));
         assertEquals(first, seekable.sumOfIds(lease, first));
       }
       assertTrue(store.finish(lease, List.of(first)));
-      assertEquals(List.of("2", "3"), ids(read(store, lease)));
+      assertEquals(List.of("2", "3"), messageIds(readAllRows(store, lease)));
       store.giveBack(List.of(lease));
-      takeAll(store, relay(), LONG);
-      assertEquals(List.of(), store.read(lease, MANY, ALL_BYTES));
+      takeAllLanes(store, newRelayName(), LONG_LEASE);
+      assertEquals(List.of(), store.read(lease, MANY_ROWS, NO_BYTE_LIMIT));
       assertFalse(store.finish(lease, List.of(first)));
     } catch (UnsupportedOperationException notImplemented) {
       Assumptions.abort("it leaves out deprecated methods");
@@ -744,20 +794,20 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void waitingMessagesAreCountedWithTheirAge() {
-    OutboxStore store = open();
+    OutboxStore store = openStore();
     assertEquals(0, store.pending().rows());
     assertEquals(Duration.ZERO, store.pending().oldest());
-    append(keyed("k", "1"), message("2"));
+    appendMessages(keyedMessage("k", "1"), messageWithId("2"));
     awaitAge(store); // no relay has used this outbox yet
-    takeAll(store, relay(), LONG);
+    takeAllLanes(store, newRelayName(), LONG_LEASE);
     awaitAge(store);
     assertEquals(2, store.pending().rows());
   }
 
   @Test
   final void aLimitedCountIsExactBelowItsLimit() {
-    OutboxStore store = open();
-    append(keyed("k", "1"), message("2"), message("3"));
+    OutboxStore store = openStore();
+    appendMessages(keyedMessage("k", "1"), messageWithId("2"), messageWithId("3"));
     awaitAge(store);
     assertEquals(3, store.pending(4).rows());
     Pending limited = store.pending(2);
@@ -767,20 +817,20 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aStandingHasChangedOnceARelayJoinsOrALeaseEnds() {
-    OutboxStore store = open();
-    String idle = relay();
-    store.beat(idle, LONG);
-    store.take(idle, 1, LONG);
-    Standing alone = store.beat(idle, LONG);
-    String other = relay();
-    store.beat(other, LONG);
+    OutboxStore store = openStore();
+    String idle = newRelayName();
+    store.beat(idle, LONG_LEASE);
+    store.take(idle, 1, LONG_LEASE);
+    Standing alone = store.beat(idle, LONG_LEASE);
+    String other = newRelayName();
+    store.beat(other, LONG_LEASE);
     assertFalse(store.isUnchanged(idle, alone), "a relay has joined");
-    store.take(other, store.lanes(), LONG);
-    Standing shared = store.beat(idle, LONG);
-    store.giveBack(store.beat(other, LONG).mine());
-    store.take(other, store.lanes(), SHORT);
+    store.take(other, store.lanes(), LONG_LEASE);
+    Standing shared = store.beat(idle, LONG_LEASE);
+    store.giveBack(store.beat(other, LONG_LEASE).mine());
+    store.take(other, store.lanes(), SHORT_LEASE);
     Patience.until(
-        patience(),
+        awaitTimeout(),
         "the end of the other's leases shows",
         () -> !store.isUnchanged(idle, shared),
         () -> shared);
@@ -788,28 +838,28 @@ public abstract class OutboxStoreConformance {
 
   private void awaitAge(OutboxStore store) {
     Patience.until(
-        patience(), "it has an age", () -> !store.pending().oldest().isZero(), store::pending);
+        awaitTimeout(), "it has an age", () -> !store.pending().oldest().isZero(), store::pending);
     Duration age = store.pending().oldest();
-    assertTrue(!age.isNegative() && age.compareTo(LONG) < 0, "it waits for " + age);
+    assertTrue(!age.isNegative() && age.compareTo(LONG_LEASE) < 0, "it waits for " + age);
   }
 
   @Test
   final void anOutboxKnowsNothingOfAnother() {
-    append(keyed("k", "1"));
+    appendMessages(keyedMessage("k", "1"));
     String two = "outbox-" + UUID.randomUUID();
-    append(two, List.of(keyed("k", "2")));
+    append(two, List.of(keyedMessage("k", "2")));
     OutboxStore other = open(two);
-    List<LaneLease> leases = takeAll(other, relay(), LONG);
+    List<LaneLease> leases = takeAllLanes(other, newRelayName(), LONG_LEASE);
     assertEquals(other.lanes(), leases.size());
-    assertEquals(List.of("2"), idsOf(other, leases));
+    assertEquals(List.of("2"), readMessageIds(other, leases));
     assertEquals(1, other.pending().rows());
-    assertEquals(1, open().pending().rows());
+    assertEquals(1, openStore().pending().rows());
   }
 
   /** Releases due messages as a relay does, until none is left. */
   private void releaseAll(OutboxStore store) {
     Patience.until(
-        patience(),
+        awaitTimeout(),
         "no message is due",
         () -> store.releaseDue() == 0 && store.overdue().isZero(),
         store::overdue);
@@ -817,24 +867,30 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aScheduledMessageIsNotReleasedEarlyAndDelaysNothing() {
-    schedule(name, keyed("k", "later"), FUTURE);
-    append(keyed("k", "now"));
-    OutboxStore store = open();
+    schedule(name, keyedMessage("k", "later"), FUTURE);
+    appendMessages(keyedMessage("k", "now"));
+    OutboxStore store = openStore();
     assertEquals(Duration.ZERO, store.overdue());
     assertEquals(0, store.releaseDue());
-    assertEquals(List.of("now"), idsOf(store, takeAll(store, relay(), LONG)));
+    assertEquals(
+        List.of("now"), readMessageIds(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
     assertEquals(1, store.pending().rows());
   }
 
   @Test
   final void aScheduledMessageIsReleasedOnceAsItWas() {
-    Message sent = keyed("\u00e4\u0000", "x".repeat(300)).header("first", "\u4e2d").body(bytes());
+    Message sent =
+        keyedMessage("\u00e4\u0000", "x".repeat(300))
+            .header("first", "\u4e2d")
+            .body(largeBinaryBody());
     schedule(name, sent, PAST);
-    OutboxStore store = open();
+    OutboxStore store = openStore();
     assertEquals(1, store.releaseDue());
-    assertEquals(0, open().releaseDue());
-    List<OutboxRow> rows = read(store, full(store, takeAll(store, relay(), LONG)));
-    assertEquals(List.of(sent.id().orElseThrow()), ids(rows));
+    assertEquals(0, openStore().releaseDue());
+    List<OutboxRow> rows =
+        readAllRows(
+            store, onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
+    assertEquals(List.of(sent.id().orElseThrow()), messageIds(rows));
     Message released = rows.get(0).message();
     assertEquals(sent.topic(), released.topic());
     assertEquals(sent.key(), released.key());
@@ -844,17 +900,19 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aKeyIsReleasedByDueTimeThenByInsertionAndNumberedThen() {
-    schedule(name, keyed("k", "c"), PAST.plusSeconds(1));
-    schedule(name, keyed("k", "cancelled"), PAST);
-    schedule(name, keyed("k", "b"), PAST.plusSeconds(1));
-    schedule(name, keyed("k", "d"), PAST);
-    append(keyed("k", "before"));
+    schedule(name, keyedMessage("k", "c"), PAST.plusSeconds(1));
+    schedule(name, keyedMessage("k", "cancelled"), PAST);
+    schedule(name, keyedMessage("k", "b"), PAST.plusSeconds(1));
+    schedule(name, keyedMessage("k", "d"), PAST);
+    appendMessages(keyedMessage("k", "before"));
     assertTrue(cancel(name, "cancelled"));
-    OutboxStore store = open();
+    OutboxStore store = openStore();
     releaseAll(store);
-    append(keyed("k", "after"));
-    List<OutboxRow> rows = read(store, full(store, takeAll(store, relay(), LONG)));
-    assertEquals(List.of("before", "d", "c", "b", "after"), ids(rows));
+    appendMessages(keyedMessage("k", "after"));
+    List<OutboxRow> rows =
+        readAllRows(
+            store, onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
+    assertEquals(List.of("before", "d", "c", "b", "after"), messageIds(rows));
     if (store.numbered()) {
       assertEquals(List.of(1L, 2L, 3L, 4L, 5L), rows.stream().map(OutboxRow::number).toList());
     }
@@ -862,51 +920,54 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void onlyAScheduledMessageCanBeCancelled() {
-    schedule(name, message("cancelled"), PAST);
-    schedule(name, message("released"), PAST);
+    schedule(name, messageWithId("cancelled"), PAST);
+    schedule(name, messageWithId("released"), PAST);
     assertTrue(cancel(name, "cancelled"));
     assertFalse(cancel(name, "cancelled"));
     assertFalse(cancel(name, "RELEASED"));
     assertFalse(cancel("outbox-" + UUID.randomUUID(), "released"));
-    OutboxStore store = open();
+    OutboxStore store = openStore();
     releaseAll(store);
     assertFalse(cancel(name, "released"));
-    assertEquals(List.of("released"), idsOf(store, takeAll(store, relay(), LONG)));
+    assertEquals(
+        List.of("released"),
+        readMessageIds(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
   }
 
   @Test
   final void aRescheduledMessageIsReleasedAtItsNewTimeOnly() {
-    schedule(name, message("sooner"), FUTURE);
-    schedule(name, message("later"), PAST);
+    schedule(name, messageWithId("sooner"), FUTURE);
+    schedule(name, messageWithId("later"), PAST);
     assertTrue(reschedule(name, "sooner", PAST));
     assertTrue(reschedule(name, "later", FUTURE));
     assertTrue(reschedule(name, "later", FUTURE), "the time may be the same");
-    OutboxStore store = open();
+    OutboxStore store = openStore();
     releaseAll(store);
     assertFalse(reschedule(name, "sooner", FUTURE));
-    assertEquals(List.of("sooner"), idsOf(store, takeAll(store, relay(), LONG)));
+    assertEquals(
+        List.of("sooner"), readMessageIds(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
   }
 
   @Test
   final void theIdOfAScheduledMessageIsRefused() {
-    schedule(name, message("1"), FUTURE);
-    assertThrows(IllegalArgumentException.class, () -> schedule(name, message("1"), PAST));
-    assertEquals(0, open().releaseDue());
-    schedule("outbox-" + UUID.randomUUID(), message("1"), FUTURE);
+    schedule(name, messageWithId("1"), FUTURE);
+    assertThrows(IllegalArgumentException.class, () -> schedule(name, messageWithId("1"), PAST));
+    assertEquals(0, openStore().releaseDue());
+    schedule("outbox-" + UUID.randomUUID(), messageWithId("1"), FUTURE);
   }
 
   @Test
   final void scheduledMessagesAreCountedUpToALimit() {
-    List.of("1", "2", "3").forEach(id -> schedule(name, message(id), FUTURE));
-    assertEquals(3, open().countScheduled(MANY));
-    assertEquals(2, open().countScheduled(2));
-    assertEquals(0, open("outbox-" + UUID.randomUUID()).countScheduled(MANY));
+    List.of("1", "2", "3").forEach(id -> schedule(name, messageWithId(id), FUTURE));
+    assertEquals(3, openStore().countScheduled(MANY_ROWS));
+    assertEquals(2, openStore().countScheduled(2));
+    assertEquals(0, open("outbox-" + UUID.randomUUID()).countScheduled(MANY_ROWS));
   }
 
   @Test
   final void aTimeInThePastIsOverdueSinceItsScheduling() {
-    schedule(name, message("1"), PAST);
-    Duration overdue = open().overdue();
+    schedule(name, messageWithId("1"), PAST);
+    Duration overdue = openStore().overdue();
     assertTrue(
         overdue.compareTo(Duration.ZERO) > 0 && overdue.compareTo(Duration.ofDays(1)) < 0,
         "it is overdue by " + overdue);
@@ -918,29 +979,35 @@ public abstract class OutboxStoreConformance {
   @Test
   final void relaysThatReleaseAtOnceReleaseEachMessageOnceAndInOrder() throws Exception {
     List<String> all = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
-    all.forEach(id -> schedule(name, keyed("k", id), PAST));
-    Concurrently.run(4, relay -> releaseAll(open()));
-    OutboxStore store = open();
-    assertEquals(all, ids(read(store, full(store, takeAll(store, relay(), LONG)))));
+    all.forEach(id -> schedule(name, keyedMessage("k", id), PAST));
+    Concurrently.run(4, relay -> releaseAll(openStore()));
+    OutboxStore store = openStore();
+    assertEquals(
+        all,
+        messageIds(
+            readAllRows(
+                store,
+                onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE)))));
   }
 
   @Test
   final void theBacklogOfATopicDoesNotStopTheScheduledMessagesOfAnother() {
-    schedule(name, keyed("k", "behind the backlog"), PAST);
+    schedule(name, keyedMessage("k", "behind the backlog"), PAST);
     schedule(name, Message.to("mail").key("k").id("other"), PAST.plusSeconds(1));
-    append(name, IntStream.range(0, MANY).mapToObj(id -> message("waits-" + id)).toList());
-    OutboxStore store = open();
+    append(
+        name, IntStream.range(0, MANY_ROWS).mapToObj(id -> messageWithId("waits-" + id)).toList());
+    OutboxStore store = openStore();
     Patience.until(
-        patience(),
+        awaitTimeout(),
         "the message of the other topic is released",
-        () -> store.releaseDue() == 0 && store.countScheduled(MANY) <= 1,
+        () -> store.releaseDue() == 0 && store.countScheduled(MANY_ROWS) <= 1,
         store::overdue);
     assertFalse(cancel(name, "other"));
   }
 
   @Test
   final void aListenerIsWokenUntilItIsClosed() {
-    OutboxStore store = open();
+    OutboxStore store = openStore();
     AtomicInteger woken = new AtomicInteger();
     OutboxStore.Listening listening = store.listen(woken::incrementAndGet);
     store.unpark("00");

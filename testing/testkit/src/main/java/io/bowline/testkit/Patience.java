@@ -19,7 +19,7 @@ public final class Patience {
    * The limit of a wait before it is multiplied. Mutation testing shortens it, because there a test
    * that hangs is the usual result.
    */
-  private static final Duration USUAL =
+  private static final Duration BASE_LIMIT =
       Duration.ofSeconds(Long.getLong("bowline.patience.seconds", 120));
 
   private static final Duration SHORTEST_PAUSE = Duration.ofMillis(5);
@@ -32,7 +32,7 @@ public final class Patience {
    * 1.
    */
   public static Duration limit() {
-    return USUAL.multipliedBy(Math.max(1, Integer.getInteger("bowline.patience", 1)));
+    return BASE_LIMIT.multipliedBy(Math.max(1, Integer.getInteger("bowline.patience", 1)));
   }
 
   /**

@@ -40,58 +40,58 @@ public abstract class ReceiveFaults extends FaultConformance {
   private static final int KILLS = 3;
   private static final int LONG_ROUNDS = 3;
   private static final int ROUNDS = 1;
-  private static final int CUTS = 3;
+  private static final int CUTS_PER_ROUND = 3;
   private static final int LANES = 4;
 
   /** How many messages a member processes before the next fault. */
-  private static final int SOME = 30;
+  private static final int MESSAGES_BETWEEN_FAULTS = 30;
 
   /** For subclasses. */
   protected ReceiveFaults() {}
 
-  private ReceiveScenario scenario(int topics, int lanes) {
+  private ReceiveScenario newScenario(int topics, int lanes) {
     String address = fixture().address().orElse("");
     Assumptions.assumeFalse(address.isEmpty(), "no other process reaches this broker");
     printSeed();
     return new ReceiveScenario(env(), fixture(), address, new Topics(topics, lanes, seed()));
   }
 
-  private static int rounds() {
-    return isLong() ? LONG_ROUNDS : ROUNDS;
+  private static int roundCount() {
+    return isLongRun() ? LONG_ROUNDS : ROUNDS;
   }
 
   @Test
   final void membersKilledInMidWorkLoseNothing() {
     Random random = new Random(seed());
-    ReceiveScenario scenario = scenario(1, LANES);
-    scenario.start();
-    scenario.start();
-    for (int kill = 0; kill < (isLong() ? LONG_KILLS : KILLS); kill++) {
+    ReceiveScenario scenario = newScenario(1, LANES);
+    scenario.startService();
+    scenario.startService();
+    for (int kill = 0; kill < (isLongRun() ? LONG_KILLS : KILLS); kill++) {
       ChildService victim = scenario.services().get(random.nextInt(2));
-      scenario.awaitInMidWork(victim, SOME);
+      scenario.awaitInMidWork(victim, MESSAGES_BETWEEN_FAULTS);
       scenario.kill(victim);
-      scenario.start();
+      scenario.startService();
     }
-    scenario.awaitDone(SOME);
-    scenario.finish();
+    scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
+    scenario.finishAndVerify();
     scenario.assertRepetitionsBounded(LANES);
   }
 
   @Test
   final void aRollingRestartLosesNothingAndKeepsOrder() {
-    ReceiveScenario scenario = scenario(1, 2 * LANES);
+    ReceiveScenario scenario = newScenario(1, 2 * LANES);
     for (int member = 0; member < 4; member++) {
-      scenario.start();
+      scenario.startService();
     }
-    scenario.awaitDone(SOME);
-    for (int round = 0; round < rounds(); round++) {
+    scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
+    for (int round = 0; round < roundCount(); round++) {
       for (ChildService old : scenario.services()) {
-        scenario.leave(old);
-        scenario.start();
-        scenario.awaitDone(SOME);
+        scenario.stopGracefully(old);
+        scenario.startService();
+        scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
       }
     }
-    scenario.finish();
+    scenario.finishAndVerify();
     scenario.assertRepetitionsBounded(2 * LANES);
   }
 
@@ -101,38 +101,39 @@ public abstract class ReceiveFaults extends FaultConformance {
    */
   @Test
   final void aMemberThatSleepsAndWakesHarmsNothing() {
-    ReceiveScenario scenario = scenario(1, LANES);
-    ChildService sleeper = scenario.start();
-    ChildService other = scenario.start();
-    for (int round = 0; round < rounds(); round++) {
-      scenario.awaitInMidWork(other, SOME);
-      Set<String> held = scenario.freezeInMidWork(sleeper, SOME);
-      scenario.awaitBegun(other, held);
-      scenario.awaitInMidWork(other, SOME);
+    ReceiveScenario scenario = newScenario(1, LANES);
+    ChildService sleeper = scenario.startService();
+    ChildService other = scenario.startService();
+    for (int round = 0; round < roundCount(); round++) {
+      scenario.awaitInMidWork(other, MESSAGES_BETWEEN_FAULTS);
+      Set<String> held = scenario.freezeInMidWork(sleeper, MESSAGES_BETWEEN_FAULTS);
+      scenario.awaitStarted(other, held);
+      scenario.awaitInMidWork(other, MESSAGES_BETWEEN_FAULTS);
       sleeper.jvm().resume();
-      scenario.awaitDone(sleeper, held.size());
+      scenario.awaitMoreEffects(sleeper, held.size());
       scenario.kill(other);
-      other = scenario.start();
+      other = scenario.startService();
     }
-    scenario.finish();
+    scenario.finishAndVerify();
     scenario.assertRepetitionsBounded(LANES);
   }
 
   @Test
   final void aBrokerThatIsKilledOrStandsStillUnderItsMembersCostsNoMessage() {
-    List<BrokerFault> faults = List.of(fault(FaultKind.KILLED), fault(FaultKind.PAUSED));
-    ReceiveScenario scenario = scenario(1, LANES);
-    List<ChildService> members = List.of(scenario.start(), scenario.start());
-    for (int round = 0; round < rounds(); round++) {
-      members.forEach(member -> scenario.awaitInMidWork(member, SOME));
+    List<BrokerFault> faults =
+        List.of(faultOrSkip(FaultKind.KILLED), faultOrSkip(FaultKind.PAUSED));
+    ReceiveScenario scenario = newScenario(1, LANES);
+    List<ChildService> members = List.of(scenario.startService(), scenario.startService());
+    for (int round = 0; round < roundCount(); round++) {
+      members.forEach(member -> scenario.awaitInMidWork(member, MESSAGES_BETWEEN_FAULTS));
       BrokerFault fault = faults.get(round % faults.size());
       fault.strike();
-      scenario.disturbed();
-      last(aWhile());
+      scenario.recordDisturbance();
+      letTimePass(faultDuration());
       fault.heal();
-      scenario.awaitDone(SOME);
+      scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
     }
-    scenario.finish();
+    scenario.finishAndVerify();
   }
 
   @Test
@@ -140,20 +141,20 @@ public abstract class ReceiveFaults extends FaultConformance {
   final void connectionsCutBetweenEffectAndAcknowledgementCostNoMessage() {
     Assumptions.assumeTrue(fixture().proxied().isPresent(), "no way to cut connections");
     ReceiveScenario scenario = scenarioBehindTheProxy();
-    ChildService one = scenario.start();
-    ChildService other = scenario.start();
+    ChildService one = scenario.startService();
+    ChildService other = scenario.startService();
     List<FaultKind> kinds =
         List.of(FaultKind.CUT_BEFORE_ANSWER, FaultKind.CUT, FaultKind.UNREACHABLE);
-    for (int cut = 0; cut < CUTS * rounds(); cut++) {
-      BrokerFault fault = fault(kinds.get(cut % kinds.size()));
-      scenario.awaitInMidWork(cut % 2 == 0 ? one : other, SOME);
+    for (int cut = 0; cut < CUTS_PER_ROUND * roundCount(); cut++) {
+      BrokerFault fault = faultOrSkip(kinds.get(cut % kinds.size()));
+      scenario.awaitInMidWork(cut % 2 == 0 ? one : other, MESSAGES_BETWEEN_FAULTS);
       fault.strike();
-      scenario.disturbed();
-      last(aWhile().dividedBy(4));
+      scenario.recordDisturbance();
+      letTimePass(faultDuration().dividedBy(4));
       fault.heal();
-      scenario.awaitDone(SOME);
+      scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
     }
-    scenario.finish();
+    scenario.finishAndVerify();
   }
 
   /** Only the services use the proxy, not the load. */
@@ -165,15 +166,15 @@ public abstract class ReceiveFaults extends FaultConformance {
 
   @Test
   final void twoTopicsOfOneGroupLoseNothingWhenTheirServiceIsKilled() {
-    ReceiveScenario scenario = scenario(2, 2);
-    ChildService doomed = scenario.start();
-    for (int round = 0; round < rounds(); round++) {
-      scenario.awaitInMidWork(doomed, 2 * SOME);
+    ReceiveScenario scenario = newScenario(2, 2);
+    ChildService doomed = scenario.startService();
+    for (int round = 0; round < roundCount(); round++) {
+      scenario.awaitInMidWork(doomed, 2 * MESSAGES_BETWEEN_FAULTS);
       scenario.kill(doomed);
-      doomed = scenario.start();
+      doomed = scenario.startService();
     }
-    scenario.awaitDone(SOME);
-    scenario.finish();
+    scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
+    scenario.finishAndVerify();
     scenario.assertRepetitionsBounded(2 * 2);
   }
 
@@ -182,7 +183,7 @@ public abstract class ReceiveFaults extends FaultConformance {
     String address = fixture().address().orElse("");
     Assumptions.assumeFalse(address.isEmpty(), "no other process reaches this broker");
     CrashScenario scenario = new CrashScenario(env(), fixture(), address);
-    assertEquals(CrashingProcess.LIMIT, scenario.deaths());
-    scenario.assertDead();
+    assertEquals(CrashingProcess.MAX_ATTEMPTS, scenario.runAndCountCrashes());
+    scenario.assertDeadLettered();
   }
 }

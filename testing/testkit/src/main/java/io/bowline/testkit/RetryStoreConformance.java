@@ -66,21 +66,21 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class RetryStoreConformance {
   private static final String GROUP = "billing";
-  private static final long TOKEN = 7;
+  private static final long LEASE_TOKEN = 7;
   private static final Duration HOUR = Duration.ofHours(1);
-  private static final Duration INSTANT = Duration.ofMillis(1);
-  private static final Wait DUE = after(Duration.ZERO, "");
-  private static final Wait LATER = after(HOUR, "failed");
+  private static final Duration ONE_MILLISECOND = Duration.ofMillis(1);
+  private static final Wait DUE_NOW = dueAfter(Duration.ZERO, "");
+  private static final Wait DUE_LATER = dueAfter(HOUR, "failed");
   private static final Wait PARKED = new Wait(Optional.empty(), "gave up");
-  private static final Limits ALL = new Limits(10_000, 10_000, Long.MAX_VALUE);
+  private static final Limits WIDE_LIMITS = new Limits(10_000, 10_000, Long.MAX_VALUE);
 
   /** More rows than a store is likely to put into one statement. */
-  private static final int MANY = 1_100;
+  private static final int MANY_ROWS = 1_100;
 
   private static final int ROUNDS = 20;
 
   /** Texts that some collation, character set or column takes for one another, or refuses. */
-  private static final List<String> TEXTS =
+  private static final List<String> CONFUSABLE_TEXTS =
       List.of(
           "",
           " ",
@@ -112,7 +112,7 @@ public abstract class RetryStoreConformance {
 
   @BeforeEach
   final void claimLaneZero() {
-    queues = member();
+    queues = openQueues();
     keys = open().keys(topic, GROUP);
     queues.claim(0);
   }
@@ -123,10 +123,14 @@ public abstract class RetryStoreConformance {
   final void aClaimRisesAndReturnsTheKeysOfItsLane() {
     LaneKeys first = queues.claim(1);
     assertEquals(Set.of(), first.keys());
-    append(0, create("other lane", DUE, "m"));
-    append(1, create("due", DUE, "m"), create("later", LATER, "m"), create("parked", PARKED, "m"));
-    append(1, create(null, LATER, "m"));
-    LaneKeys second = member().claim(1);
+    appendToLane(0, newQueue("other lane", DUE_NOW, "m"));
+    appendToLane(
+        1,
+        newQueue("due", DUE_NOW, "m"),
+        newQueue("later", DUE_LATER, "m"),
+        newQueue("parked", PARKED, "m"));
+    appendToLane(1, newQueue(null, DUE_LATER, "m"));
+    LaneKeys second = openQueues().claim(1);
     assertTrue(second.claim() > first.claim(), "the claim rises");
     assertTrue(second.version() > first.version(), "the version rises");
     assertEquals(Set.of("due", "later", "parked"), second.keys());
@@ -137,9 +141,9 @@ public abstract class RetryStoreConformance {
     OptionalLong earlier = OptionalLong.of(queues.claim(0).claim());
     queues.claim(1);
     assertEquals(
-        Optional.of(Set.of()), queues.append(0, earlier, List.of(create("a", LATER, "1"))));
-    OptionalLong last = OptionalLong.of(member().claim(0).claim());
-    List<Append> appends = List.of(follow("a", "2"), create("b", LATER, "3"));
+        Optional.of(Set.of()), queues.append(0, earlier, List.of(newQueue("a", DUE_LATER, "1"))));
+    OptionalLong last = OptionalLong.of(openQueues().claim(0).claim());
+    List<Append> appends = List.of(toExistingQueue("a", "2"), newQueue("b", DUE_LATER, "3"));
     assertEquals(Optional.empty(), queues.append(0, earlier, appends));
     assertEquals(Optional.empty(), queues.append(2, OptionalLong.empty(), appends), "not claimed");
     assertCounts(1, 0, 1);
@@ -149,22 +153,28 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void appendsToMissingQueuesAreReportedAndStoreNothing() {
-    append(0, create("a", LATER, "1"), create("b", LATER, "2"));
+    appendToLane(0, newQueue("a", DUE_LATER, "1"), newQueue("b", DUE_LATER, "2"));
     assertEquals(
-        Set.of("c", "d"), append(0, follow("a", "3"), follow("b"), follow("c", "4"), follow("d")));
+        Set.of("c", "d"),
+        appendToLane(
+            0,
+            toExistingQueue("a", "3"),
+            toExistingQueue("b"),
+            toExistingQueue("c", "4"),
+            toExistingQueue("d")));
     assertCounts(2, 0, 3);
     assertEquals(Set.of("a", "b"), queues.claim(0).keys());
   }
 
   @Test
   final void messagesKeepTheirOrderAndTheirDuplicates() {
-    append(0, create("a", DUE, "1", "2"));
-    append(0, follow("a", "0", "1", "2"));
+    appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
+    appendToLane(0, toExistingQueue("a", "0", "1", "2"));
     List<StoredMessage> stored = keys.messages("a", 10);
-    assertEquals(List.of("1", "2", "0", "1", "2"), ids(stored));
-    assertEquals(rows(stored).stream().distinct().sorted().toList(), rows(stored));
-    assertEquals(List.of("1", "2"), ids(keys.messages("a", 2)));
-    assertEquals(rows(stored), rows(leaseOne().messages()));
+    assertEquals(List.of("1", "2", "0", "1", "2"), messageIds(stored));
+    assertEquals(rowIds(stored).stream().distinct().sorted().toList(), rowIds(stored));
+    assertEquals(List.of("1", "2"), messageIds(keys.messages("a", 2)));
+    assertEquals(rowIds(stored), rowIds(leaseOne().messages()));
     assertEquals(List.of(), keys.messages("unknown", 10));
   }
 
@@ -178,9 +188,9 @@ public abstract class RetryStoreConformance {
         List.of(
             new Content("large", Arrays.copyOf(large, 70_000), large, Integer.MAX_VALUE, 3),
             new Content("empty", new byte[0], new byte[0], 0, Integer.MAX_VALUE));
-    append(0, new Append("a", contents, DUE));
+    appendToLane(0, new Append("a", contents, DUE_NOW));
     for (List<StoredMessage> read : List.of(keys.messages("a", 2), leaseOne().messages())) {
-      assertEquals(List.of("large", "empty"), ids(read));
+      assertEquals(List.of("large", "empty"), messageIds(read));
       for (int i = 0; i < 2; i++) {
         Content content = read.get(i).content();
         assertArrayEquals(contents.get(i).envelope(), content.envelope());
@@ -195,93 +205,106 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void anAppendLeavesTheWaitOfAnExistingQueue() {
-    append(0, create("parked", PARKED, "1"), create("later", LATER, "1"), create("run", DUE, "1"));
+    appendToLane(
+        0,
+        newQueue("parked", PARKED, "1"),
+        newQueue("later", DUE_LATER, "1"),
+        newQueue("run", DUE_NOW, "1"));
     Leased running = leaseOne();
-    Optional<Instant> due = find("later").due();
-    append(0, create("parked", DUE, "2"), create("later", DUE, "2"), create("run", DUE, "2"));
-    assertEquals(List.of(), lease(ALL));
-    assertTrue(find("parked").isParked());
-    assertEquals(due, find("later").due());
-    assertEquals(LATER.reason(), find("later").reason());
-    assertEquals(Set.of(), update(done(running, DUE)));
-    assertEquals(List.of("2"), ids(leaseOne().messages()));
+    Optional<Instant> due = findKey("later").due();
+    appendToLane(
+        0,
+        newQueue("parked", DUE_NOW, "2"),
+        newQueue("later", DUE_NOW, "2"),
+        newQueue("run", DUE_NOW, "2"));
+    assertEquals(List.of(), leaseDueQueues(WIDE_LIMITS));
+    assertTrue(findKey("parked").isParked());
+    assertEquals(due, findKey("later").due());
+    assertEquals(DUE_LATER.reason(), findKey("later").reason());
+    assertEquals(Set.of(), saveProgress(progressRemovingAll(running, DUE_NOW)));
+    assertEquals(List.of("2"), messageIds(leaseOne().messages()));
   }
 
   @Test
   final void eachMessageWithoutAKeyWaitsAlone() {
-    append(0, create(null, DUE, "1"), create(null, DUE, "2"));
-    append(0, create(null, LATER, "3"));
+    appendToLane(0, newQueue(null, DUE_NOW, "1"), newQueue(null, DUE_NOW, "2"));
+    appendToLane(0, newQueue(null, DUE_LATER, "3"));
     assertCounts(3, 0, 3);
     assertEquals(Optional.empty(), keys.waiting(1).get(0).key());
     assertEquals(Optional.empty(), keys.find(""));
-    List<Leased> leased = lease(ALL);
+    List<Leased> leased = leaseDueQueues(WIDE_LIMITS);
     assertEquals(List.of("1", "2"), firstIds(leased).stream().sorted().toList());
-    update(done(leased.get(0), DUE), done(leased.get(1), DUE));
+    saveProgress(
+        progressRemovingAll(leased.get(0), DUE_NOW), progressRemovingAll(leased.get(1), DUE_NOW));
     assertCounts(1, 0, 1);
   }
 
   @Test
   final void enteredReturnsTheNewKeysOfLanesWithANewerVersion() {
     long ofOne = queues.claim(1).version();
-    append(0, create("old", LATER, "m"));
+    appendToLane(0, newQueue("old", DUE_LATER, "m"));
     LaneKeys known = queues.claim(0);
-    append(0, create("old", LATER, "m"));
+    appendToLane(0, newQueue("old", DUE_LATER, "m"));
     Map<Integer, Long> versions = Map.of(0, known.version(), 1, ofOne, 2, RetryQueues.NO_VERSION);
     assertEquals(Map.of(), queues.entered(versions));
-    append(0, create("new", LATER, "m"), create("gone", DUE, "m"), create(null, LATER, "m"));
-    update(done(leaseOne(), DUE));
-    Map<Integer, LaneKeys> newer = member().entered(versions);
+    appendToLane(
+        0,
+        newQueue("new", DUE_LATER, "m"),
+        newQueue("gone", DUE_NOW, "m"),
+        newQueue(null, DUE_LATER, "m"));
+    saveProgress(progressRemovingAll(leaseOne(), DUE_NOW));
+    Map<Integer, LaneKeys> newer = openQueues().entered(versions);
     assertEquals(Set.of(0), newer.keySet());
     LaneKeys entered = Objects.requireNonNull(newer.get(0));
     assertEquals(new LaneKeys(known.claim(), entered.version(), Set.of("new")), entered);
     assertEquals(Map.of(), queues.entered(Map.of(0, entered.version())));
-    assertEquals(Set.of("old", "new"), enteredAfter(0, RetryQueues.NO_VERSION));
-    assertEquals(Set.of(), enteredAfter(1, RetryQueues.NO_VERSION));
-    append(0, create("gone", DUE, "m"));
-    assertEquals(Set.of("gone"), enteredAfter(0, entered.version()));
+    assertEquals(Set.of("old", "new"), keysEnteredAfter(0, RetryQueues.NO_VERSION));
+    assertEquals(Set.of(), keysEnteredAfter(1, RetryQueues.NO_VERSION));
+    appendToLane(0, newQueue("gone", DUE_NOW, "m"));
+    assertEquals(Set.of("gone"), keysEnteredAfter(0, entered.version()));
   }
 
   @Test
   final void keysAndIdsAreComparedExactly() {
-    List<String> texts = new ArrayList<>(TEXTS);
+    List<String> texts = new ArrayList<>(CONFUSABLE_TEXTS);
     texts.add("k".repeat(1 << 20) + "1");
     texts.add("k".repeat(1 << 20) + "2");
-    texts.forEach(text -> append(0, create(text, PARKED, text)));
+    texts.forEach(text -> appendToLane(0, newQueue(text, PARKED, text)));
     assertTrue(Set.copyOf(texts).equals(queues.claim(0).keys()), "the keys of the claim");
     for (int i = 0; i < texts.size(); i++) {
       String text = texts.get(i);
-      StoredKey found = find(text);
+      StoredKey found = findKey(text);
       assertTrue(found.key().equals(Optional.of(text)), "key " + i);
       assertTrue(found.messageId().equals(text), "id " + i);
     }
-    append(0, create("ids", PARKED, "a"));
-    append(0, follow("ids", TEXTS.toArray(String[]::new)));
+    appendToLane(0, newQueue("ids", PARKED, "a"));
+    appendToLane(0, toExistingQueue("ids", CONFUSABLE_TEXTS.toArray(String[]::new)));
     assertFalse(keys.skip("ids", "A"));
     assertTrue(keys.skip("ids", "a"));
     assertEquals(
         List.of("a", "a"),
-        ids(keys.messages("ids", 99).stream().filter(StoredMessage::skipped).toList()));
+        messageIds(keys.messages("ids", 99).stream().filter(StoredMessage::skipped).toList()));
   }
 
   @Test
   final void topicsAndGroupsAreKeptApart() {
     RetryStore store = open();
     List<List<String>> names = new ArrayList<>();
-    for (String text : TEXTS) {
+    for (String text : CONFUSABLE_TEXTS) {
       names.add(List.of(topic + "/", text));
       names.add(List.of(topic + "//" + text, ""));
     }
     for (List<String> name : names) {
       RetryQueues own = store.queues(name.get(0), name.get(1));
       assertEquals(Set.of(), own.claim(0).keys());
-      assertEquals(List.of(), own.lease(TOKEN, HOUR, ALL));
-      own.append(0, OptionalLong.empty(), List.of(create("a", PARKED, "m")));
+      assertEquals(List.of(), own.lease(LEASE_TOKEN, HOUR, WIDE_LIMITS));
+      own.append(0, OptionalLong.empty(), List.of(newQueue("a", PARKED, "m")));
       StoredKeys operator = store.keys(name.get(0), name.get(1));
       assertEquals(1, operator.summary().messages());
       assertTrue(operator.skip("a", "m"));
     }
-    store.queues(topic + "/", "never claimed").lease(TOKEN, HOUR, ALL);
-    assertEquals(Set.copyOf(TEXTS), open().groups(topic + "/"));
+    store.queues(topic + "/", "never claimed").lease(LEASE_TOKEN, HOUR, WIDE_LIMITS);
+    assertEquals(Set.copyOf(CONFUSABLE_TEXTS), open().groups(topic + "/"));
     assertEquals(Set.of(), store.groups(topic + "/ "));
   }
 
@@ -289,36 +312,37 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void onlyDueQueuesAreLeasedTheLongestDueFirst() {
-    append(0, create("later", LATER, "later"), create("parked", PARKED, "parked"));
+    appendToLane(0, newQueue("later", DUE_LATER, "later"), newQueue("parked", PARKED, "parked"));
     for (String key : List.of("c", "a", "d", "b")) {
-      append(0, create(key, after(INSTANT, ""), key));
+      appendToLane(0, newQueue(key, dueAfter(ONE_MILLISECOND, ""), key));
       letTimePass();
     }
-    assertEquals(List.of("c", "a", "d"), firstIds(lease(new Limits(3, 9, Long.MAX_VALUE))));
-    assertEquals(List.of("b"), firstIds(lease(ALL)));
-    assertEquals(List.of(), lease(ALL));
+    assertEquals(
+        List.of("c", "a", "d"), firstIds(leaseDueQueues(new Limits(3, 9, Long.MAX_VALUE))));
+    assertEquals(List.of("b"), firstIds(leaseDueQueues(WIDE_LIMITS)));
+    assertEquals(List.of(), leaseDueQueues(WIDE_LIMITS));
   }
 
   @Test
   final void aQueueWithAReasonIsLeasedWithItsFirstMessageOnly() {
     String reason = "\u4e2d\ud83d\ude00".repeat(500);
-    append(0, create("a", after(Duration.ZERO, reason), "1", "2", "3", "4"));
+    appendToLane(0, newQueue("a", dueAfter(Duration.ZERO, reason), "1", "2", "3", "4"));
     Leased failing = leaseOne();
     assertEquals(reason, failing.reason());
-    assertEquals(List.of("1"), ids(failing.messages()));
-    update(done(failing, DUE));
-    Leased healthy = only(lease(new Limits(9, 2, Long.MAX_VALUE)));
+    assertEquals(List.of("1"), messageIds(failing.messages()));
+    saveProgress(progressRemovingAll(failing, DUE_NOW));
+    Leased healthy = onlyLease(leaseDueQueues(new Limits(9, 2, Long.MAX_VALUE)));
     assertEquals("", healthy.reason());
-    assertEquals(List.of("2", "3"), ids(healthy.messages()));
+    assertEquals(List.of("2", "3"), messageIds(healthy.messages()));
   }
 
   @Test
   final void aReasonComesBackAsItWasGiven() {
-    append(0, create("a", DUE, "m"));
+    appendToLane(0, newQueue("a", DUE_NOW, "m"));
     Leased leased = leaseOne();
-    for (String reason : TEXTS) {
-      update(untouched(leased, after(Duration.ZERO, reason)));
-      assertEquals(reason, find("a").reason());
+    for (String reason : CONFUSABLE_TEXTS) {
+      saveProgress(progressRemovingNone(leased, dueAfter(Duration.ZERO, reason)));
+      assertEquals(reason, findKey("a").reason());
       leased = leaseOne();
       assertEquals(reason, leased.reason());
     }
@@ -327,143 +351,156 @@ public abstract class RetryStoreConformance {
   @Test
   final void aLeaseKeepsToItsBytesButHasOneMessage() {
     for (String key : List.of("a", "b", "c")) {
-      append(0, create(key, DUE, key + 1, key + 2, key + 3));
+      appendToLane(0, newQueue(key, DUE_NOW, key + 1, key + 2, key + 3));
       letTimePass();
     }
     long size = keys.messages("a", 1).get(0).size();
-    List<Leased> leased = lease(new Limits(9, 9, 5 * size - 1));
+    List<Leased> leased = leaseDueQueues(new Limits(9, 9, 5 * size - 1));
     assertEquals(
         List.of(List.of("a1", "a2", "a3"), List.of("b1")),
-        leased.stream().map(one -> ids(one.messages())).toList());
-    assertFalse(find("c").running());
-    assertEquals(List.of("c1"), ids(only(lease(new Limits(9, 9, 1))).messages()));
+        leased.stream().map(one -> messageIds(one.messages())).toList());
+    assertFalse(findKey("c").running());
+    assertEquals(
+        List.of("c1"), messageIds(onlyLease(leaseDueQueues(new Limits(9, 9, 1))).messages()));
   }
 
   @Test
   final void anEditedBodyCountsAgainstTheBytesOfALease() {
-    append(0, create("a", new Wait(Optional.empty(), ""), "1", "2", "3"));
+    appendToLane(0, newQueue("a", new Wait(Optional.empty(), ""), "1", "2", "3"));
     keys.edit("a", "1", new byte[10_000]);
     long two = keys.messages("a", 2).stream().mapToLong(StoredMessage::size).sum();
-    assertEquals(List.of("1", "2"), ids(only(lease(new Limits(9, 9, two))).messages()));
+    assertEquals(
+        List.of("1", "2"), messageIds(onlyLease(leaseDueQueues(new Limits(9, 9, two))).messages()));
   }
 
   @Test
   final void anExpiredLeaseCountsUntilTheQueueIsLeasedAgain() {
-    append(0, create("a", DUE, "1", "2"));
-    Leased first = only(queues.lease(TOKEN, INSTANT, new Limits(1, 1, 1)));
+    appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
+    Leased first = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, new Limits(1, 1, 1)));
     letTimePass();
-    assertFalse(find("a").running());
-    assertEquals(Set.of(), queues.update(INSTANT, List.of(done(first, null))));
+    assertFalse(findKey("a").running());
+    assertEquals(
+        Set.of(), queues.update(ONE_MILLISECOND, List.of(progressRemovingAll(first, null))));
     letTimePass();
-    assertEquals(List.of("2"), ids(only(member().lease(TOKEN + 1, HOUR, ALL)).messages()));
+    assertEquals(
+        List.of("2"),
+        messageIds(onlyLease(openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS)).messages()));
   }
 
   @Test
   final void aRenewalKeepsTheQueueForAnotherTerm() {
-    append(0, create("a", after(Duration.ZERO, "failed"), "1"));
-    Leased leased = only(queues.lease(TOKEN, INSTANT, ALL));
-    assertEquals(Set.of(), update(untouched(leased, null)));
+    appendToLane(0, newQueue("a", dueAfter(Duration.ZERO, "failed"), "1"));
+    Leased leased = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, WIDE_LIMITS));
+    assertEquals(Set.of(), saveProgress(progressRemovingNone(leased, null)));
     letTimePass();
-    assertEquals(List.of(), member().lease(TOKEN + 1, HOUR, ALL));
-    assertTrue(find("a").running());
-    assertEquals("failed", find("a").reason());
-    assertDueIn(HOUR, find("a"));
+    assertEquals(List.of(), openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS));
+    assertTrue(findKey("a").running());
+    assertEquals("failed", findKey("a").reason());
+    assertDueIn(HOUR, findKey("a"));
   }
 
   @Test
   final void progressWithAStaleTokenChangesNothing() {
-    append(0, create("a", DUE, "1", "2"));
-    Leased stale = only(queues.lease(TOKEN, INSTANT, ALL));
+    appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
+    Leased stale = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, WIDE_LIMITS));
     letTimePass();
-    only(member().lease(TOKEN + 1, HOUR, ALL));
-    append(0, create("b", DUE, "3"));
+    onlyLease(openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS));
+    appendToLane(0, newQueue("b", DUE_NOW, "3"));
     Leased valid = leaseOne();
-    List<Long> rows = rows(stale.messages());
+    List<Long> rows = rowIds(stale.messages());
     List<Tried> tried = List.of(new Tried(rows.get(1), 5, 5));
-    Progress late = new Progress(stale.id(), TOKEN, rows.subList(0, 1), tried, "2", PARKED);
-    assertEquals(Set.of(stale.id()), update(late, done(valid, DUE)));
+    Progress late = new Progress(stale.id(), LEASE_TOKEN, rows.subList(0, 1), tried, "2", PARKED);
+    assertEquals(Set.of(stale.id()), saveProgress(late, progressRemovingAll(valid, DUE_NOW)));
     assertCounts(1, 0, 2);
     StoredMessage second = keys.messages("a", 2).get(1);
     assertEquals(1, second.content().attempts());
     assertFalse(second.skipped());
-    assertTrue(find("a").running());
+    assertTrue(findKey("a").running());
   }
 
   @Test
   final void aReleaseEndsTheLeaseWithItsWaitAndItsCounts() {
-    append(0, create("a", DUE, "1", "2"));
+    appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
     Leased leased = leaseOne();
     Duration century = Duration.ofDays(36_525);
-    List<Tried> tried = List.of(new Tried(rows(leased.messages()).get(0), 4, 9));
-    update(new Progress(leased.id(), TOKEN, List.of(), tried, null, after(century, "again")));
-    assertEquals(List.of(List.of(4, 9), List.of(1, 2)), counts("a"));
-    assertEquals("again", find("a").reason());
-    assertFalse(find("a").running());
-    assertDueIn(century, find("a"));
-    assertEquals(Set.of(leased.id()), update(untouched(leased, DUE)), "it was released");
+    List<Tried> tried = List.of(new Tried(rowIds(leased.messages()).get(0), 4, 9));
+    saveProgress(
+        new Progress(leased.id(), LEASE_TOKEN, List.of(), tried, null, dueAfter(century, "again")));
+    assertEquals(List.of(List.of(4, 9), List.of(1, 2)), attemptsAndDeferrals("a"));
+    assertEquals("again", findKey("a").reason());
+    assertFalse(findKey("a").running());
+    assertDueIn(century, findKey("a"));
+    assertEquals(
+        Set.of(leased.id()),
+        saveProgress(progressRemovingNone(leased, DUE_NOW)),
+        "it was released");
     keys.retry("a");
-    update(untouched(leaseOne(), PARKED));
-    assertTrue(find("a").isParked());
+    saveProgress(progressRemovingNone(leaseOne(), PARKED));
+    assertTrue(findKey("a").isParked());
   }
 
   @Test
   final void aQueueEndsWithItsLastMessage() {
-    append(0, create("a", DUE, "1", "2", "3", "4"));
+    appendToLane(0, newQueue("a", DUE_NOW, "1", "2", "3", "4"));
     Leased leased = leaseOne();
-    List<Long> rows = rows(leased.messages());
-    update(removed(leased, List.of(rows.get(1))));
-    update(removed(leased, rows.subList(0, 2)));
-    update(removed(leased, rows.subList(0, 2)));
+    List<Long> rows = rowIds(leased.messages());
+    saveProgress(progressRemovingRows(leased, List.of(rows.get(1))));
+    saveProgress(progressRemovingRows(leased, rows.subList(0, 2)));
+    saveProgress(progressRemovingRows(leased, rows.subList(0, 2)));
     assertCounts(1, 0, 2);
-    assertEquals("3", find("a").messageId());
-    assertEquals(Set.of(), update(removed(leased, rows)));
+    assertEquals("3", findKey("a").messageId());
+    assertEquals(Set.of(), saveProgress(progressRemovingRows(leased, rows)));
     assertCounts(0, 0, 0);
     assertEquals(Set.of(), queues.claim(0).keys());
-    assertEquals(Set.of("a"), append(0, follow("a", "5")));
-    assertEquals(Set.of(leased.id()), update(removed(leased, rows)));
-    append(0, create("a", DUE, "6"));
-    assertEquals(Set.of(leased.id()), update(removed(leased, rows)), "a new queue has no token");
-    assertEquals(List.of("6"), ids(leaseOne().messages()));
+    assertEquals(Set.of("a"), appendToLane(0, toExistingQueue("a", "5")));
+    assertEquals(Set.of(leased.id()), saveProgress(progressRemovingRows(leased, rows)));
+    appendToLane(0, newQueue("a", DUE_NOW, "6"));
+    assertEquals(
+        Set.of(leased.id()),
+        saveProgress(progressRemovingRows(leased, rows)),
+        "a new queue has no token");
+    assertEquals(List.of("6"), messageIds(leaseOne().messages()));
   }
 
   @Test
   final void theDuplicatesOfADeadLetterAreSkippedInItsQueueOnly() {
-    append(0, create("a", DUE, "1", "2", "1"), create("b", LATER, "1"));
-    Leased leased = only(lease(new Limits(1, 1, Long.MAX_VALUE)));
-    update(new Progress(leased.id(), TOKEN, rows(leased.messages()), List.of(), "1", DUE));
-    assertEquals(List.of(false, true), skipped(leaseOne().messages()));
-    assertEquals(List.of(false), skipped(keys.messages("b", 9)));
+    appendToLane(0, newQueue("a", DUE_NOW, "1", "2", "1"), newQueue("b", DUE_LATER, "1"));
+    Leased leased = onlyLease(leaseDueQueues(new Limits(1, 1, Long.MAX_VALUE)));
+    saveProgress(
+        new Progress(leased.id(), LEASE_TOKEN, rowIds(leased.messages()), List.of(), "1", DUE_NOW));
+    assertEquals(List.of(false, true), skippedFlags(leaseOne().messages()));
+    assertEquals(List.of(false), skippedFlags(keys.messages("b", 9)));
   }
 
   @Test
   final void aMessageThatIsMovedToTheFrontIsShownAndLeasedFirst() {
-    append(0, create("a", DUE, "1", "2", "3", "4", "5"));
+    appendToLane(0, newQueue("a", DUE_NOW, "1", "2", "3", "4", "5"));
     Leased leased = leaseOne();
-    List<Long> rows = rows(leased.messages());
+    List<Long> rows = rowIds(leased.messages());
     Progress progress =
         new Progress(
             leased.id(),
-            TOKEN,
+            LEASE_TOKEN,
             List.of(rows.get(1)),
             List.of(new Tried(rows.get(3), 7, 0)),
             null,
-            DUE);
+            DUE_NOW);
     queues.update(HOUR, List.of(progress), Map.of(leased.id(), rows.get(3)));
-    assertEquals("4", find("a").messageId());
-    assertEquals(7, find("a").attempts());
-    assertEquals(List.of("4", "1", "3", "5"), ids(leaseOne().messages()));
+    assertEquals("4", findKey("a").messageId());
+    assertEquals(7, findKey("a").attempts());
+    assertEquals(List.of("4", "1", "3", "5"), messageIds(leaseOne().messages()));
   }
 
   @Test
   final void aLongQueueIsDrainedInOrder() {
-    List<String> ids = numbered("m", 2 * MANY + 100);
-    append(0, create("a", DUE, ids.toArray(String[]::new)));
+    List<String> ids = numberedNames("m", 2 * MANY_ROWS + 100);
+    appendToLane(0, newQueue("a", DUE_NOW, ids.toArray(String[]::new)));
     List<String> drained = new ArrayList<>();
     for (int part = 0; part < 3; part++) {
-      assertEquals(ids.size() - drained.size(), find("a").messages());
-      Leased leased = only(lease(new Limits(1, MANY, Long.MAX_VALUE)));
-      drained.addAll(ids(leased.messages()));
-      update(done(leased, DUE));
+      assertEquals(ids.size() - drained.size(), findKey("a").messages());
+      Leased leased = onlyLease(leaseDueQueues(new Limits(1, MANY_ROWS, Long.MAX_VALUE)));
+      drained.addAll(messageIds(leased.messages()));
+      saveProgress(progressRemovingAll(leased, DUE_NOW));
     }
     assertEquals(ids, drained);
     assertCounts(0, 0, 0);
@@ -474,39 +511,43 @@ public abstract class RetryStoreConformance {
   @Test
   final void theSummaryCountsKeysAndAgesOfWhatIsStillStored() {
     assertEquals(new Summary(0, 0, 0, Duration.ZERO, Duration.ZERO), keys.summary());
-    append(0, create("a", DUE, "1"));
+    appendToLane(0, newQueue("a", DUE_NOW, "1"));
     letTimePass();
-    assertTrue(keys.summary().overdue().compareTo(INSTANT) >= 0, "a key is overdue");
-    Instant first = find("a").since();
+    assertTrue(keys.summary().overdue().compareTo(ONE_MILLISECOND) >= 0, "a key is overdue");
+    Instant first = findKey("a").since();
     Leased leased = leaseOne();
-    append(0, follow("a", "2", "3"), create("b", PARKED, "4"), create(null, LATER, "5"));
+    appendToLane(
+        0,
+        toExistingQueue("a", "2", "3"),
+        newQueue("b", PARKED, "4"),
+        newQueue(null, DUE_LATER, "5"));
     assertCounts(3, 1, 5);
     assertEquals(Duration.ZERO, keys.summary().overdue());
     assertOldestIsOf(first);
-    update(done(leased, LATER));
-    assertTrue(find("a").since().isAfter(first), "the second message is younger");
-    assertOldestIsOf(find("a").since());
+    saveProgress(progressRemovingAll(leased, DUE_LATER));
+    assertTrue(findKey("a").since().isAfter(first), "the second message is younger");
+    assertOldestIsOf(findKey("a").since());
   }
 
   @Test
   final void keysAreListedInTheirOrderUpToALimit() {
     queues.claim(3);
     for (String key : List.of("p2", "p3", "p1")) {
-      append(key.equals("p2") ? 3 : 0, create(key, PARKED, "first", "second"));
+      appendToLane(key.equals("p2") ? 3 : 0, newQueue(key, PARKED, "first", "second"));
       letTimePass();
     }
     for (int hours : List.of(3, 1, 2)) {
-      append(0, create("w" + hours, after(Duration.ofHours(hours), ""), "m"));
+      appendToLane(0, newQueue("w" + hours, dueAfter(Duration.ofHours(hours), ""), "m"));
     }
-    assertEquals(List.of("p2", "p3", "p1"), names(keys.parked(Integer.MAX_VALUE)));
-    assertEquals(List.of("w1", "w2", "w3"), names(keys.waiting(Integer.MAX_VALUE)));
-    assertEquals(List.of("w1", "w2"), names(keys.waiting(2)));
+    assertEquals(List.of("p2", "p3", "p1"), keyNames(keys.parked(Integer.MAX_VALUE)));
+    assertEquals(List.of("w1", "w2", "w3"), keyNames(keys.waiting(Integer.MAX_VALUE)));
+    assertEquals(List.of("w1", "w2"), keyNames(keys.waiting(2)));
     Instant since = keys.messages("p2", 1).get(0).storedAt();
     StoredKey oldest =
         new StoredKey(
             Optional.of("p2"), 3, 2, "first", 1, since, Optional.empty(), false, "gave up");
     assertEquals(List.of(oldest), keys.parked(1));
-    assertEquals(oldest, find("p2"));
+    assertEquals(oldest, findKey("p2"));
     assertEquals(Optional.empty(), keys.find("unknown"));
   }
 
@@ -519,101 +560,103 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void retryMakesAKeyDueWithAllAttemptsOfItsFirstMessage() {
-    append(0, create("parked", PARKED, "1", "2"), create("later", LATER, "3", "4"));
+    appendToLane(0, newQueue("parked", PARKED, "1", "2"), newQueue("later", DUE_LATER, "3", "4"));
     assertFalse(keys.retry("unknown"));
     for (String key : List.of("parked", "later")) {
-      String reason = find(key).reason();
+      String reason = findKey(key).reason();
       assertTrue(keys.retry(key));
-      assertEquals(List.of(List.of(0, 0), List.of(1, 2)), counts(key));
+      assertEquals(List.of(List.of(0, 0), List.of(1, 2)), attemptsAndDeferrals(key));
       assertEquals(reason, leaseOne().reason());
     }
   }
 
   @Test
   final void retryLeavesARunningKeyButEndsAnExpiredLease() {
-    append(0, create("a", DUE, "1"));
+    appendToLane(0, newQueue("a", DUE_NOW, "1"));
     Leased leased = leaseOne();
     assertFalse(keys.retry("a"));
-    assertEquals(1, find("a").attempts());
-    assertEquals(Set.of(), queues.update(INSTANT, List.of(untouched(leased, null))));
+    assertEquals(1, findKey("a").attempts());
+    assertEquals(
+        Set.of(), queues.update(ONE_MILLISECOND, List.of(progressRemovingNone(leased, null))));
     letTimePass();
     assertTrue(keys.retry("a"));
-    assertEquals(Set.of(leased.id()), update(done(leased, DUE)));
+    assertEquals(Set.of(leased.id()), saveProgress(progressRemovingAll(leased, DUE_NOW)));
   }
 
   @Test
   final void skipMarksTheFirstMessageAndItsDuplicates() {
-    append(0, create("a", PARKED, "1", "2", "1"), create("b", PARKED, "1"));
+    appendToLane(0, newQueue("a", PARKED, "1", "2", "1"), newQueue("b", PARKED, "1"));
     assertTrue(keys.skip("a", "1"));
     assertFalse(keys.skip("a", "1"), "it is not parked any more");
-    assertEquals(List.of(true, false, true), skipped(keys.messages("a", 9)));
-    assertEquals(List.of(false), skipped(keys.messages("b", 9)));
-    assertEquals(1, find("a").attempts(), "for its dead letter");
-    assertEquals(List.of(true), skipped(leaseOne().messages()));
+    assertEquals(List.of(true, false, true), skippedFlags(keys.messages("a", 9)));
+    assertEquals(List.of(false), skippedFlags(keys.messages("b", 9)));
+    assertEquals(1, findKey("a").attempts(), "for its dead letter");
+    assertEquals(List.of(true), skippedFlags(leaseOne().messages()));
   }
 
   @Test
   final void editGivesTheFirstMessageAndItsDuplicatesAnotherBody() {
-    append(0, create("a", PARKED, "1", "2", "1"), create("b", PARKED, "1"));
+    appendToLane(0, newQueue("a", PARKED, "1", "2", "1"), newQueue("b", PARKED, "1"));
     byte[] body = "new".getBytes(UTF_8);
     assertTrue(keys.edit("a", "1", body));
     Arrays.fill(body, (byte) 0);
-    assertEquals(List.of("new", "-", "new"), edits(keys.messages("a", 9)));
-    assertEquals(List.of("-"), edits(keys.messages("b", 9)));
+    assertEquals(List.of("new", "-", "new"), editedBodies(keys.messages("a", 9)));
+    assertEquals(List.of("-"), editedBodies(keys.messages("b", 9)));
     Leased leased = leaseOne();
-    assertEquals(List.of("new"), edits(leased.messages()));
+    assertEquals(List.of("new"), editedBodies(leased.messages()));
     Content first = leased.messages().get(0).content();
     assertEquals("1", first.id());
-    assertArrayEquals(content("1").body(), first.body());
+    assertArrayEquals(contentWithId("1").body(), first.body());
     assertEquals(0, first.attempts());
-    update(untouched(leased, PARKED));
+    saveProgress(progressRemovingNone(leased, PARKED));
     assertTrue(keys.edit("a", "1", new byte[0]));
-    assertEquals(List.of("", "-", ""), edits(keys.messages("a", 9)));
+    assertEquals(List.of("", "-", ""), editedBodies(keys.messages("a", 9)));
   }
 
   @Test
   final void skipAndEditNeedAParkedKeyAndItsFirstId() {
-    append(0, create("parked", PARKED, "1", "2"), create("later", LATER, "2"));
+    appendToLane(0, newQueue("parked", PARKED, "1", "2"), newQueue("later", DUE_LATER, "2"));
     for (String key : List.of("parked", "later", "unknown")) {
       assertFalse(keys.skip(key, "2"), key);
       assertFalse(keys.edit(key, "2", new byte[1]), key);
       List<StoredMessage> stored = keys.messages(key, 9);
       assertTrue(stored.stream().noneMatch(one -> one.skipped() || one.editedBody().isPresent()));
     }
-    assertEquals(List.of(), lease(ALL));
+    assertEquals(List.of(), leaseDueQueues(WIDE_LIMITS));
   }
 
   @Test
   final void aChangeAppliesToEachLaneOfAKey() {
     queues.claim(1);
-    append(1, create("a", PARKED, "1", "2"));
+    appendToLane(1, newQueue("a", PARKED, "1", "2"));
     letTimePass();
-    append(0, create("a", PARKED, "1", "3"));
+    appendToLane(0, newQueue("a", PARKED, "1", "3"));
     assertCounts(2, 2, 4);
-    assertEquals(1, find("a").lane());
-    assertEquals(List.of("1", "2", "1"), ids(keys.messages("a", 3)));
+    assertEquals(1, findKey("a").lane());
+    assertEquals(List.of("1", "2", "1"), messageIds(keys.messages("a", 3)));
     assertTrue(keys.skip("a", "1"));
-    List<Leased> leased = lease(ALL);
+    List<Leased> leased = leaseDueQueues(WIDE_LIMITS);
     assertEquals(List.of("1", "1"), firstIds(leased));
-    update(done(leased.get(0), PARKED), done(leased.get(1), LATER));
+    saveProgress(
+        progressRemovingAll(leased.get(0), PARKED), progressRemovingAll(leased.get(1), DUE_LATER));
     assertTrue(keys.retry("a"));
-    assertEquals(Set.of("2", "3"), Set.copyOf(firstIds(lease(ALL))));
+    assertEquals(Set.of("2", "3"), Set.copyOf(firstIds(leaseDueQueues(WIDE_LIMITS))));
   }
 
   // Tests of concurrent calls
 
   @Test
   final void anAppendThatRacesAClaimIsIncludedOrRefused() throws Exception {
-    RetryQueues next = member();
+    RetryQueues next = openQueues();
     for (int round = 1; round <= ROUNDS; round++) {
       int lane = round;
       OptionalLong claim = OptionalLong.of(queues.claim(lane).claim());
       Set<String> accepted = new HashSet<>();
       AtomicReference<Set<String>> known = new AtomicReference<>(Set.of());
-      together(
+      runConcurrently(
           () -> {
-            for (String key : numbered("k", 5)) {
-              List<Append> appends = List.of(create(key, LATER, "m"));
+            for (String key : numberedNames("k", 5)) {
+              List<Append> appends = List.of(newQueue(key, DUE_LATER, "m"));
               queues.append(lane, claim, appends).ifPresent(none -> accepted.add(key));
             }
           },
@@ -624,62 +667,68 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void anAppendThatRacesTheLastRemovalStaysOrIsReported() throws Exception {
-    RetryQueues runner = member();
+    RetryQueues runner = openQueues();
     for (int round = 0; round < ROUNDS; round++) {
-      List<String> names = numbered("k", round == 0 ? MANY : 3);
-      append(0, names.stream().map(key -> create(key, DUE, "old")).toArray(Append[]::new));
-      List<Progress> last = lease(ALL).stream().map(one -> done(one, DUE)).toList();
+      List<String> names = numberedNames("k", round == 0 ? MANY_ROWS : 3);
+      appendToLane(
+          0, names.stream().map(key -> newQueue(key, DUE_NOW, "old")).toArray(Append[]::new));
+      List<Progress> last =
+          leaseDueQueues(WIDE_LIMITS).stream()
+              .map(one -> progressRemovingAll(one, DUE_NOW))
+              .toList();
       assertEquals(names.size(), last.size());
-      List<Append> appends = new ArrayList<>(names.stream().map(key -> follow(key, key)).toList());
+      List<Append> appends =
+          new ArrayList<>(names.stream().map(key -> toExistingQueue(key, key)).toList());
       Collections.reverse(appends);
       Set<String> staying = new HashSet<>(names);
-      together(
-          () -> staying.removeAll(append(0, appends.toArray(Append[]::new))),
+      runConcurrently(
+          () -> staying.removeAll(appendToLane(0, appends.toArray(Append[]::new))),
           () -> assertEquals(Set.of(), runner.update(HOUR, last)));
       assertCounts(staying.size(), 0, staying.size());
-      List<Leased> rest = lease(ALL);
+      List<Leased> rest = leaseDueQueues(WIDE_LIMITS);
       assertEquals(staying, Set.copyOf(firstIds(rest)));
-      update(rest.stream().map(one -> done(one, DUE)).toArray(Progress[]::new));
+      saveProgress(
+          rest.stream().map(one -> progressRemovingAll(one, DUE_NOW)).toArray(Progress[]::new));
     }
   }
 
   @Test
   final void concurrentLeasesGetDifferentQueues() throws Exception {
-    List<String> names = numbered("k", MANY);
-    append(0, names.stream().map(key -> create(key, DUE, key)).toArray(Append[]::new));
+    List<String> names = numberedNames("k", MANY_ROWS);
+    appendToLane(0, names.stream().map(key -> newQueue(key, DUE_NOW, key)).toArray(Append[]::new));
     List<String> leased = Collections.synchronizedList(new ArrayList<>());
     AtomicLong tokens = new AtomicLong();
     Runnable member =
         () -> {
-          RetryQueues own = member();
+          RetryQueues own = openQueues();
           Limits some = new Limits(40, 1, Long.MAX_VALUE);
           for (int i = 0; i < 7; i++) {
             leased.addAll(firstIds(own.lease(tokens.incrementAndGet(), HOUR, some)));
           }
         };
-    together(member, member, member, member);
-    leased.addAll(firstIds(lease(ALL)));
+    runConcurrently(member, member, member, member);
+    leased.addAll(firstIds(leaseDueQueues(WIDE_LIMITS)));
     assertEquals(names.stream().sorted().toList(), leased.stream().sorted().toList());
   }
 
   @Test
   final void aRetryThatRacesALeaseDoesNotEndIt() throws Exception {
-    for (String key : numbered("k", ROUNDS)) {
-      append(0, create(key, DUE, "m"));
+    for (String key : numberedNames("k", ROUNDS)) {
+      appendToLane(0, newQueue(key, DUE_NOW, "m"));
       List<Leased> leased = new ArrayList<>();
-      together(() -> keys.retry(key), () -> leased.addAll(lease(ALL)));
-      leased.addAll(lease(ALL));
-      assertEquals(Set.of(), update(done(only(leased), DUE)));
+      runConcurrently(() -> keys.retry(key), () -> leased.addAll(leaseDueQueues(WIDE_LIMITS)));
+      leased.addAll(leaseDueQueues(WIDE_LIMITS));
+      assertEquals(Set.of(), saveProgress(progressRemovingAll(onlyLease(leased), DUE_NOW)));
     }
   }
 
   @Test
   final void ofTwoOperatorsOnlyOneChangesAParkedKey() throws Exception {
     StoredKeys other = open().keys(topic, GROUP);
-    for (String key : numbered("k", ROUNDS)) {
-      append(0, create(key, PARKED, "m"));
+    for (String key : numberedNames("k", ROUNDS)) {
+      appendToLane(0, newQueue(key, PARKED, "m"));
       AtomicInteger changes = new AtomicInteger();
-      together(
+      runConcurrently(
           () -> changes.addAndGet(keys.skip(key, "m") ? 1 : 0),
           () -> changes.addAndGet(other.edit(key, "m", new byte[1]) ? 1 : 0));
       assertEquals(1, changes.get());
@@ -689,21 +738,22 @@ public abstract class RetryStoreConformance {
   @Test
   final void nothingIsLostOrReorderedWhileAllCallsRun() throws Exception {
     queues.claim(1);
-    List<String> ids = numbered("m", 2 * ROUNDS);
+    List<String> ids = numberedNames("m", 2 * ROUNDS);
     Map<String, List<String>> handled = new ConcurrentHashMap<>();
     AtomicLong tokens = new AtomicLong();
     Runnable runner =
         () ->
             ids.forEach(
-                any -> runDue(tokens.incrementAndGet(), new Limits(5, 3, 1 << 20), handled));
-    together(
-        () -> ids.forEach(id -> appendToEach(0, id)),
-        () -> ids.forEach(id -> appendToEach(1, id)),
+                any ->
+                    handleDueQueues(tokens.incrementAndGet(), new Limits(5, 3, 1 << 20), handled));
+    runConcurrently(
+        () -> ids.forEach(id -> appendToEachKey(0, id)),
+        () -> ids.forEach(id -> appendToEachKey(1, id)),
         () ->
             ids.forEach(any -> keys.waiting(2).forEach(key -> keys.retry(key.key().orElseThrow()))),
         runner,
         runner);
-    runDue(TOKEN, ALL, handled);
+    handleDueQueues(LEASE_TOKEN, WIDE_LIMITS, handled);
     Map<String, List<String>> expected = new HashMap<>();
     List.of(0, 1).forEach(lane -> keysOf(lane).forEach(key -> expected.put(key, ids)));
     assertEquals(expected, handled);
@@ -711,39 +761,42 @@ public abstract class RetryStoreConformance {
   }
 
   private static List<String> keysOf(int lane) {
-    return numbered("lane " + lane + " key ", 4);
+    return numberedNames("lane " + lane + " key ", 4);
   }
 
   /** Appends a message with this id to each key of a lane. The body of each message is its key. */
-  private void appendToEach(int lane, String id) {
-    append(
+  private void appendToEachKey(int lane, String id) {
+    appendToLane(
         lane,
         keysOf(lane).stream()
             .map(
                 key ->
                     new Append(
-                        key, List.of(new Content(id, new byte[0], key.getBytes(UTF_8), 0, 0)), DUE))
+                        key,
+                        List.of(new Content(id, new byte[0], key.getBytes(UTF_8), 0, 0)),
+                        DUE_NOW))
             .toArray(Append[]::new));
   }
 
-  private void runDue(long token, Limits limits, Map<String, List<String>> handled) {
+  private void handleDueQueues(long token, Limits limits, Map<String, List<String>> handled) {
     List<Progress> progress = new ArrayList<>();
     for (Leased leased : queues.lease(token, HOUR, limits)) {
       String key = new String(leased.messages().get(0).content().body(), UTF_8);
-      handled.merge(key, ids(leased.messages()), RetryStoreConformance::joined);
-      progress.add(new Progress(leased.id(), token, rows(leased.messages()), List.of(), null, DUE));
+      handled.merge(key, messageIds(leased.messages()), RetryStoreConformance::concatLists);
+      progress.add(
+          new Progress(leased.id(), token, rowIds(leased.messages()), List.of(), null, DUE_NOW));
     }
     assertEquals(Set.of(), queues.update(HOUR, progress));
   }
 
-  private static List<String> joined(List<String> first, List<String> second) {
+  private static List<String> concatLists(List<String> first, List<String> second) {
     List<String> both = new ArrayList<>(first);
     both.addAll(second);
     return both;
   }
 
   /** Runs each step on a thread of its own, all from the same moment. */
-  private static void together(Runnable... steps) throws Exception {
+  private static void runConcurrently(Runnable... steps) throws Exception {
     CountDownLatch started = new CountDownLatch(steps.length);
     ExecutorService threads = Executors.newFixedThreadPool(steps.length);
     try {
@@ -768,55 +821,55 @@ public abstract class RetryStoreConformance {
 
   // Shorthands for calls of the store
 
-  private RetryQueues member() {
+  private RetryQueues openQueues() {
     return open().queues(topic, GROUP);
   }
 
-  private Set<String> append(int lane, Append... appends) {
+  private Set<String> appendToLane(int lane, Append... appends) {
     return queues.append(lane, OptionalLong.empty(), List.of(appends)).orElseThrow();
   }
 
-  private Set<String> enteredAfter(int lane, long version) {
+  private Set<String> keysEnteredAfter(int lane, long version) {
     return Objects.requireNonNull(queues.entered(Map.of(lane, version)).get(lane)).keys();
   }
 
-  private List<Leased> lease(Limits limits) {
-    return queues.lease(TOKEN, HOUR, limits);
+  private List<Leased> leaseDueQueues(Limits limits) {
+    return queues.lease(LEASE_TOKEN, HOUR, limits);
   }
 
   private Leased leaseOne() {
-    return only(lease(ALL));
+    return onlyLease(leaseDueQueues(WIDE_LIMITS));
   }
 
-  private Set<String> update(Progress... progress) {
+  private Set<String> saveProgress(Progress... progress) {
     return queues.update(HOUR, List.of(progress));
   }
 
-  private StoredKey find(String key) {
+  private StoredKey findKey(String key) {
     return keys.find(key).orElseThrow();
   }
 
   /** The attempts and deferrals of each message of a key. */
-  private List<List<Integer>> counts(String key) {
+  private List<List<Integer>> attemptsAndDeferrals(String key) {
     return keys.messages(key, 9).stream()
         .map(one -> List.of(one.content().attempts(), one.content().deferrals()))
         .toList();
   }
 
   /** The time by the store's clock: that of a message which is stored for another topic. */
-  private Instant now() {
+  private Instant readStoreClock() {
     String key = UUID.randomUUID().toString();
     RetryStore store = open();
     RetryQueues clock = store.queues(topic + " clock", GROUP);
     clock.claim(0);
-    clock.append(0, OptionalLong.empty(), List.of(create(key, PARKED, "m")));
+    clock.append(0, OptionalLong.empty(), List.of(newQueue(key, PARKED, "m")));
     return store.keys(topic + " clock", GROUP).find(key).orElseThrow().since();
   }
 
-  /** Waits until more than {@link #INSTANT} has passed by the store's clock. */
+  /** Waits until more than {@link #ONE_MILLISECOND} has passed by the store's clock. */
   private void letTimePass() {
-    Instant end = now().plus(INSTANT);
-    Patience.until("the store's clock has advanced", () -> now().isAfter(end));
+    Instant end = readStoreClock().plus(ONE_MILLISECOND);
+    Patience.until("the store's clock has advanced", () -> readStoreClock().isAfter(end));
   }
 
   private void assertCounts(long stored, long parked, long messages) {
@@ -833,59 +886,62 @@ public abstract class RetryStoreConformance {
    */
   private void assertDueIn(Duration delay, StoredKey key) {
     Instant begun = key.due().orElseThrow().minus(delay);
-    assertTrue(!begun.isBefore(key.since()) && !begun.isAfter(now()), key::toString);
+    assertTrue(!begun.isBefore(key.since()) && !begun.isAfter(readStoreClock()), key::toString);
   }
 
   private void assertOldestIsOf(Instant stored) {
-    Instant before = now();
+    Instant before = readStoreClock();
     Instant counted = stored.plus(keys.summary().oldest());
-    assertTrue(!counted.isBefore(before) && !counted.isAfter(now()), "the age of the oldest");
+    assertTrue(
+        !counted.isBefore(before) && !counted.isAfter(readStoreClock()), "the age of the oldest");
   }
 
   // Factories and conversions of test values
 
-  private static Wait after(Duration delay, String reason) {
+  private static Wait dueAfter(Duration delay, String reason) {
     return new Wait(Optional.of(delay), reason);
   }
 
-  private static Content content(String id) {
+  private static Content contentWithId(String id) {
     return new Content(id, new byte[] {1}, "body".getBytes(UTF_8), 1, 2);
   }
 
-  private static Append create(@Nullable String key, @Nullable Wait wait, String... ids) {
-    return new Append(key, Arrays.stream(ids).map(RetryStoreConformance::content).toList(), wait);
+  private static Append newQueue(@Nullable String key, @Nullable Wait wait, String... ids) {
+    return new Append(
+        key, Arrays.stream(ids).map(RetryStoreConformance::contentWithId).toList(), wait);
   }
 
-  private static Append follow(String key, String... ids) {
-    return create(key, null, ids);
+  private static Append toExistingQueue(String key, String... ids) {
+    return newQueue(key, null, ids);
   }
 
-  private static Progress done(Leased leased, @Nullable Wait release) {
-    return new Progress(leased.id(), TOKEN, rows(leased.messages()), List.of(), null, release);
+  private static Progress progressRemovingAll(Leased leased, @Nullable Wait release) {
+    return new Progress(
+        leased.id(), LEASE_TOKEN, rowIds(leased.messages()), List.of(), null, release);
   }
 
-  private static Progress removed(Leased leased, List<Long> rows) {
-    return new Progress(leased.id(), TOKEN, rows, List.of(), null, null);
+  private static Progress progressRemovingRows(Leased leased, List<Long> rows) {
+    return new Progress(leased.id(), LEASE_TOKEN, rows, List.of(), null, null);
   }
 
-  private static Progress untouched(Leased leased, @Nullable Wait release) {
-    return new Progress(leased.id(), TOKEN, List.of(), List.of(), null, release);
+  private static Progress progressRemovingNone(Leased leased, @Nullable Wait release) {
+    return new Progress(leased.id(), LEASE_TOKEN, List.of(), List.of(), null, release);
   }
 
-  private static Leased only(List<Leased> leased) {
+  private static Leased onlyLease(List<Leased> leased) {
     assertEquals(1, leased.size(), "leased queues");
     return leased.get(0);
   }
 
-  private static List<String> numbered(String prefix, int count) {
+  private static List<String> numberedNames(String prefix, int count) {
     return IntStream.range(0, count).mapToObj(i -> prefix + i).toList();
   }
 
-  private static List<String> names(List<StoredKey> keys) {
+  private static List<String> keyNames(List<StoredKey> keys) {
     return keys.stream().map(key -> key.key().orElseThrow()).toList();
   }
 
-  private static List<String> ids(List<StoredMessage> messages) {
+  private static List<String> messageIds(List<StoredMessage> messages) {
     return messages.stream().map(message -> message.content().id()).toList();
   }
 
@@ -893,15 +949,15 @@ public abstract class RetryStoreConformance {
     return leased.stream().map(one -> one.messages().get(0).content().id()).toList();
   }
 
-  private static List<Long> rows(List<StoredMessage> messages) {
+  private static List<Long> rowIds(List<StoredMessage> messages) {
     return messages.stream().map(StoredMessage::row).toList();
   }
 
-  private static List<Boolean> skipped(List<StoredMessage> messages) {
+  private static List<Boolean> skippedFlags(List<StoredMessage> messages) {
     return messages.stream().map(StoredMessage::skipped).toList();
   }
 
-  private static List<String> edits(List<StoredMessage> messages) {
+  private static List<String> editedBodies(List<StoredMessage> messages) {
     return messages.stream()
         .map(message -> message.editedBody().map(body -> new String(body, UTF_8)).orElse("-"))
         .toList();

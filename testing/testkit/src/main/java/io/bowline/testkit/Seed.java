@@ -15,11 +15,11 @@ import org.opentest4j.TestAbortedException;
  * failure.
  */
 public final class Seed implements TestExecutionExceptionHandler {
-  private static final long VALUE = choose();
+  private static final long VALUE = chooseSeed();
 
   private Seed() {}
 
-  private static long choose() {
+  private static long chooseSeed() {
     String given = System.getProperty("bowline.seed");
     if (given != null) {
       return Long.parseLong(given);

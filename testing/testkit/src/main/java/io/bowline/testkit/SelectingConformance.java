@@ -38,19 +38,19 @@ import org.junit.jupiter.api.Test;
 /** Tests which messages a group gets. */
 abstract class SelectingConformance extends CopyingConformance {
   /** More messages than a broker searches for one request, and than these consumers hold. */
-  private static final int LONG_RUN = 3_000;
+  private static final int FILTERED_RUN_LENGTH = 3_000;
 
   /** A running consumer, and the tags that it has handled. */
   private record Reader(ReliableConsumer consumer, List<String> tags) {}
 
-  private ConsumerBuilder consumer(Place place) {
+  private ConsumerBuilder consumerBuilder(Place place) {
     return new ConsumerBuilder(env().connected(), place.topic(), place.group());
   }
 
-  private Reader start(ConsumerBuilder builder) {
+  private Reader startReader(ConsumerBuilder builder) {
     List<String> tags = new CopyOnWriteArrayList<>();
     ReliableConsumer consumer = builder.start(message -> tags.add(tagOf(message)));
-    env().atEnd(consumer::close);
+    env().addCleanup(consumer::close);
     return new Reader(consumer, tags);
   }
 
@@ -59,7 +59,7 @@ abstract class SelectingConformance extends CopyingConformance {
   }
 
   /** Sends messages of one key; an empty tag stands for none. */
-  private void send(Place place, List<String> tags) {
+  private void sendWithTags(Place place, List<String> tags) {
     Message plain = Message.to(place.topic()).key("k");
     env().send("shop", tags.stream().map(tag -> tag.isEmpty() ? plain : plain.tag(tag)).toList());
   }
@@ -91,16 +91,16 @@ abstract class SelectingConformance extends CopyingConformance {
 
   @Test
   final void aGroupHandlesOnlyItsTagsAndMissesNoOthers() {
-    Place place = env().place(1, 2);
-    send(
+    Place place = env().createTopic(1, 2);
+    sendWithTags(
         place,
         List.of(
             "order.paid", "user.new", "", "order", "order.paid.late", "user.old", "order.paid"));
 
     GapStore store = new InMemoryGapStore();
-    Place other = place.of(place.groups().get(1));
-    Reader exact = start(consumer(place).tags("order.paid", "user.old"));
-    Reader checking = start(consumer(other).tags("order.paid").gapStore(store));
+    Place other = place.withGroup(place.groups().get(1));
+    Reader exact = startReader(consumerBuilder(place).tags("order.paid", "user.old"));
+    Reader checking = startReader(consumerBuilder(other).tags("order.paid").gapStore(store));
 
     assertHandled(exact, "order.paid", "user.old", "order.paid");
     assertHandled(checking, "order.paid", "order.paid");
@@ -112,15 +112,16 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void aLongRunOfOtherTagsIsPassedAndAcknowledged() {
-    Place place = env().place(1, 2);
-    List<String> tags = new ArrayList<>(Collections.nCopies(2 * LONG_RUN, "user.new"));
-    tags.set(LONG_RUN, "order.paid");
-    send(place, tags);
+    Place place = env().createTopic(1, 2);
+    List<String> tags = new ArrayList<>(Collections.nCopies(2 * FILTERED_RUN_LENGTH, "user.new"));
+    tags.set(FILTERED_RUN_LENGTH, "order.paid");
+    sendWithTags(place, tags);
 
     for (int i = 0; i < 2; i++) {
       String group = place.groups().get(i);
-      ConsumerBuilder small = consumer(place.of(group)).maxInMemory(100, 1 << 20).maxSpan(200);
-      Reader reader = start(small.tags(i == 0 ? "order.paid" : "order.*"));
+      ConsumerBuilder small =
+          consumerBuilder(place.withGroup(group)).maxInMemory(100, 1 << 20).maxSpan(200);
+      Reader reader = startReader(small.tags(i == 0 ? "order.paid" : "order.*"));
       assertHandled(reader, "order.paid");
       awaitBacklog(place.topic(), group, 0);
       Health health = reader.consumer.health();
@@ -132,11 +133,11 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void aReplayToTheGroupKeepsItsTagAndPassesAChangedFilter() {
-    Place place = env().place(1);
-    ReplayBuilder replay = deadLetters(place, "order.paid", List.of("order.paid"));
+    Place place = env().createTopic(1);
+    ReplayBuilder replay = deadLetterAndPrepareReplay(place, "order.paid", List.of("order.paid"));
 
-    Reader changed = start(consumer(place).tags("user.new"));
-    send(place, List.of("order.paid", "user.new"));
+    Reader changed = startReader(consumerBuilder(place).tags("user.new"));
+    sendWithTags(place, List.of("order.paid", "user.new"));
     assertHandled(changed, "user.new");
     replay.onlyToGroup().run(fixture().patience());
     assertHandled(changed, "user.new", "order.paid");
@@ -144,16 +145,17 @@ abstract class SelectingConformance extends CopyingConformance {
 
   @Test
   final void aReplayPassesTheNewFilterOfItsGroupAndReachesEachGroupOnce() {
-    Place place = env().place(1, 2);
-    ReplayBuilder replay = deadLetters(place, "#", List.of("dropped", "", "kept"));
-    Reader changed = start(consumer(place).tags("kept", "now"));
-    Reader other = start(consumer(place.of(place.groups().get(1))).tags("dropped", "now"));
-    send(place, List.of("now"));
+    Place place = env().createTopic(1, 2);
+    ReplayBuilder replay = deadLetterAndPrepareReplay(place, "#", List.of("dropped", "", "kept"));
+    Reader changed = startReader(consumerBuilder(place).tags("kept", "now"));
+    Reader other =
+        startReader(consumerBuilder(place.withGroup(place.groups().get(1))).tags("dropped", "now"));
+    sendWithTags(place, List.of("now"));
     assertHandled(changed, "now");
 
     assertEquals(3, replay.run(fixture().patience()).replayed());
 
-    send(place, List.of("now"));
+    sendWithTags(place, List.of("now"));
     env().await("the last message", () -> changed.tags.lastIndexOf("now") > 0, changed::tags);
     assertEquals(List.of("now", "dropped", "", "kept", "now"), changed.tags);
     assertHandled(other, "dropped", "now", "dropped", "now");
@@ -163,39 +165,39 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void aReplayPassesAFilterThatIsSetAfterIt() {
-    Place place = env().place(1);
-    deadLetters(place, "#", List.of("order.paid")).run(fixture().patience());
-    assertHandled(start(consumer(place).tags("user.new")), "order.paid");
+    Place place = env().createTopic(1);
+    deadLetterAndPrepareReplay(place, "#", List.of("order.paid")).run(fixture().patience());
+    assertHandled(startReader(consumerBuilder(place).tags("user.new")), "order.paid");
   }
 
   /** Lets a consumer with this filter fail on messages of these tags; returns their replay. */
-  private ReplayBuilder deadLetters(Place place, String filter, List<String> tags) {
+  private ReplayBuilder deadLetterAndPrepareReplay(Place place, String filter, List<String> tags) {
     String dead = place.topic() + "-dead";
     String letters = TopicSpec.replayGroup(place.group());
     env().transport().admin().ensure(TopicSpec.of(dead).lanes(1).groups(letters));
-    send(place, tags);
+    sendWithTags(place, tags);
     ReliableConsumer failing =
-        consumer(place)
+        consumerBuilder(place)
             .tags(filter)
             .deadLetters(dead)
             .start(
                 message -> {
                   throw new Unprocessable("not today");
                 });
-    env().atEnd(failing::close);
+    env().addCleanup(failing::close);
     awaitBacklog(dead, letters, tags.size());
     failing.close();
-    return new ReplayBuilder(env().connected(), dead, place.group()).quiet(soon()).all();
+    return new ReplayBuilder(env().connected(), dead, place.group()).quiet(shortTimeout()).all();
   }
 
   /** A group that {@code ensure} has not named, of a topic whose first messages are counted. */
   private Place newGroup(Place place, int stored) {
     awaitBacklog(place.topic(), place.group(), stored);
-    return place.of(place.group() + "-new");
+    return place.withGroup(place.group() + "-new");
   }
 
   /** Skips the test of a transport that inherits the optional {@code startGroup}. */
-  private static <T> T ifSupported(Supplier<T> start) {
+  private static <T> T startOrSkipIfUnsupported(Supplier<T> start) {
     try {
       return start.get();
     } catch (TransportException refused) {
@@ -206,23 +208,24 @@ abstract class SelectingConformance extends CopyingConformance {
   }
 
   private boolean startGroup(Place place, Optional<Instant> time) {
-    return ifSupported(
-        () -> Capabilities.groupStarting(env().transport()).start(place.spec(), time));
+    return startOrSkipIfUnsupported(
+        () -> Capabilities.groupStarting(env().transport()).start(place.subscriptionSpec(), time));
   }
 
   @Test
   final void onlyANewGroupStartsAtTheNewestMessage() {
-    Place place = env().place(2);
-    env().store(place, 0, "old");
+    Place place = env().createTopic(2);
+    env().storeTexts(place, 0, "old");
     Place fresh = newGroup(place, 1);
 
     assertTrue(startGroup(fresh, Optional.empty()));
     env().transport().admin().ensure(new TopicSpec(place.topic(), 2, fresh.groups()));
-    env().store(place, 0, "new");
-    env().store(place, 1, "first of its lane");
+    env().storeTexts(place, 0, "new");
+    env().storeTexts(place, 1, "first of its lane");
     awaitBacklog(place.topic(), place.group(), 3);
     assertFalse(
-        Capabilities.groupStarting(env().transport()).start(fresh.spec(), Optional.empty()));
+        Capabilities.groupStarting(env().transport())
+            .start(fresh.subscriptionSpec(), Optional.empty()));
 
     awaitBacklog(place.topic(), fresh.group(), 2);
   }
@@ -230,16 +233,19 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void skippedMessagesAreNoGapAndARestartSkipsNoMore() {
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     Message message = Message.to(place.topic()).key("k");
     GapStore store = new InMemoryGapStore();
     try (ReliableProducer producer = new ProducerBuilder(env().connected(), "shop").open()) {
       producer.send(message.tag("old")).join();
       Place fresh = newGroup(place, 1);
-      ifSupported(() -> start(consumer(fresh).fromNewest().gapStore(store))).consumer.close();
+      startOrSkipIfUnsupported(
+              () -> startReader(consumerBuilder(fresh).fromNewest().gapStore(store)))
+          .consumer
+          .close();
       producer.send(message.tag("while away")).join();
 
-      Reader again = start(consumer(fresh).fromNewest().gapStore(store));
+      Reader again = startReader(consumerBuilder(fresh).fromNewest().gapStore(store));
       producer.send(message.tag("later")).join();
 
       assertHandled(again, "while away", "later");
@@ -256,18 +262,18 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void aNewGroupStartsAtATime() {
-    Place place = env().place(2);
-    env().store(place, 0, "old");
-    env().store(place, 1, "old and last of its lane");
+    Place place = env().createTopic(2);
+    env().storeTexts(place, 0, "old");
+    env().storeTexts(place, 1, "old and last of its lane");
     Instant time = Instant.now().plusMillis(250);
     env().await("the time", () -> Instant.now().isAfter(time.plusMillis(250)), Instant::now);
-    env().store(place, 0, "new");
+    env().storeTexts(place, 0, "new");
     Place fresh = newGroup(place, 3);
 
     assertTrue(startGroup(fresh, Optional.of(time)));
 
-    env().store(place, 1, "later");
-    Member member = env().worker(fresh);
+    env().storeTexts(place, 1, "later");
+    Member member = env().startAcceptingMember(fresh);
     env().awaitTexts(member, "new", "later");
     assertEquals(Set.of("new", "later"), Set.copyOf(member.texts()));
   }

@@ -51,13 +51,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
 public abstract class SendFaults extends FaultConformance {
   private static final int LONG_FAULTS = 20;
   private static final int LONG_SENDS = 100_000;
-  private static final int LONG_PACE = 1_000;
+  private static final int LONG_SENDS_PER_SECOND = 1_000;
   private static final int FAULTS = 4;
   private static final int SENDS = 5_000;
-  private static final int PACE = 300;
+  private static final int SENDS_PER_SECOND = 300;
 
   /** How many messages are sent at once just before a fault, so that it affects many. */
-  private static final int BURST = 200;
+  private static final int BURST_MESSAGES = 200;
 
   private static final int LANES = 4;
   private static final int MANY_KEYS = 1_000;
@@ -65,7 +65,7 @@ public abstract class SendFaults extends FaultConformance {
   /** Few enough keys that several messages of each are in flight at once. */
   private static final int FEW_KEYS = 20;
 
-  private static final long[] FOUND = {
+  private static final long[] REGRESSION_SEEDS = {
     35_701_047_190_119L, // on Kafka: the broker is killed twice in a row
   };
 
@@ -73,41 +73,43 @@ public abstract class SendFaults extends FaultConformance {
   protected SendFaults() {}
 
   /** For the tests of this kit: replaces the producer by a faulty one. */
-  ReliableProducer producer(ReliableProducer healthy) {
+  ReliableProducer decorateProducer(ReliableProducer healthy) {
     return healthy;
   }
 
   /** The confirm timeout: 5 s. */
-  private Duration confirm() {
-    return Duration.ofSeconds(5).dividedBy(haste());
+  private Duration confirmTimeout() {
+    return Duration.ofSeconds(5).dividedBy(speedFactor());
   }
 
   /** Multiplies a number of sends per second by the speed factor. */
-  private int pace(int perSecond) {
-    return perSecond * haste();
+  private int scaledSendRate(int perSecond) {
+    return perSecond * speedFactor();
   }
 
   /** Starts a scenario whose sends have no practical deadline. */
-  private SendScenario scenario(Order order) {
-    return scenario(order, fixture().patience().multipliedBy(2));
+  private SendScenario newScenario(Order order) {
+    return newScenario(order, fixture().patience().multipliedBy(2));
   }
 
   /**
    * In pipelined order the confirm timeout must be longer than a fault: a message that times out
    * may be overtaken by later ones, whose time is over later.
    */
-  private Duration confirm(Order order) {
-    return order == Order.STRICT ? confirm() : Duration.ofMinutes(1).dividedBy(haste());
+  private Duration confirmTimeout(Order order) {
+    return order == Order.STRICT
+        ? confirmTimeout()
+        : Duration.ofMinutes(1).dividedBy(speedFactor());
   }
 
-  private SendScenario scenario(Order order, Duration deadline) {
-    return scenario(order, deadline, seed());
+  private SendScenario newScenario(Order order, Duration deadline) {
+    return newScenario(order, deadline, seed());
   }
 
-  private SendScenario scenario(Order order, Duration deadline, long seed) {
+  private SendScenario newScenario(Order order, Duration deadline, long seed) {
     printSeed();
-    Place place = env().place(LANES);
-    TransportConfig config = throughProxy().confirmTimeout(confirm(order));
+    Place place = env().createTopic(LANES);
+    TransportConfig config = configThroughProxy().confirmTimeout(confirmTimeout(order));
     Transport transport = env().connect(config);
     Assumptions.assumeTrue(
         order == Order.STRICT || transport.keepsPipelinedOrder(),
@@ -122,34 +124,34 @@ public abstract class SendFaults extends FaultConformance {
     return new SendScenario(
         env(),
         place,
-        producer(builder.open()),
+        decorateProducer(builder.open()),
         new Keys(keys, seed, several ? Order.PIPELINED : Order.STRICT));
   }
 
-  private void check(SendScenario scenario) {
+  private void closeAndCheck(SendScenario scenario) {
     scenario.closeAndCheck(new SendReading(env(), fixture()), fixture().patience());
   }
 
   private void checkAllConfirmed(SendScenario scenario) {
-    scenario.awaitEnded(fixture().patience().multipliedBy(3));
-    check(scenario);
+    scenario.awaitAllCompleted(fixture().patience().multipliedBy(3));
+    closeAndCheck(scenario);
     assertEquals(
         scenario.ledger().calls(), scenario.ledger().count(Outcome.CONFIRMED), "confirmed");
   }
 
   /** Sends before, during and after the fault; all are confirmed in the end. */
-  private void survives(FaultKind kind, Order order) {
-    BrokerFault fault = fault(kind);
-    SendScenario scenario = scenario(order);
-    scenario.allow(500);
-    scenario.begin(1_500, pace(500));
+  private void assertSendsSurvive(FaultKind kind, Order order) {
+    BrokerFault fault = faultOrSkip(kind);
+    SendScenario scenario = newScenario(order);
+    scenario.allowSendsUpTo(500);
+    scenario.startSending(1_500, scaledSendRate(500));
     scenario.awaitConfirmed(200);
-    scenario.send(BURST);
+    scenario.send(BURST_MESSAGES);
     fault.strike();
     int before = scenario.ledger().calls();
-    scenario.allow(1_500);
+    scenario.allowSendsUpTo(1_500);
     scenario.awaitCalls(Math.min(before + 1, 1_500)); // so that some are sent during the fault
-    last(aWhile());
+    letTimePass(faultDuration());
     fault.heal();
     scenario.awaitCalls(1_500);
     checkAllConfirmed(scenario);
@@ -158,128 +160,131 @@ public abstract class SendFaults extends FaultConformance {
   @Test
   @Tag("long")
   final void aKilledBrokerCostsNoOutcome() {
-    survives(FaultKind.KILLED, Order.STRICT);
+    assertSendsSurvive(FaultKind.KILLED, Order.STRICT);
   }
 
   @Test
   @Tag("long")
   final void aPauseWithinTheDeadlineCostsNoConfirmation() {
-    survives(FaultKind.PAUSED, Order.STRICT);
+    assertSendsSurvive(FaultKind.PAUSED, Order.STRICT);
   }
 
   @Test
   @Tag("long")
   final void aKilledBrokerKeepsPipelinedOrder() {
-    survives(FaultKind.KILLED, Order.PIPELINED);
+    assertSendsSurvive(FaultKind.KILLED, Order.PIPELINED);
   }
 
   @Test
   @Tag("long")
   final void aPauseKeepsPipelinedOrder() {
-    survives(FaultKind.PAUSED, Order.PIPELINED);
+    assertSendsSurvive(FaultKind.PAUSED, Order.PIPELINED);
   }
 
   @Test
   @Tag("long")
   final void cutConnectionsKeepPipelinedOrder() {
-    survives(FaultKind.CUT, Order.PIPELINED);
+    assertSendsSurvive(FaultKind.CUT, Order.PIPELINED);
   }
 
   @Test
   @Tag("long")
   final void cutConnectionsAreMadeAgain() {
-    survives(FaultKind.CUT, Order.STRICT);
+    assertSendsSurvive(FaultKind.CUT, Order.STRICT);
   }
 
   @Test
   @Tag("long")
   final void aSilentNetworkWithinTheDeadlineCostsNoConfirmation() {
-    survives(FaultKind.SILENT, Order.STRICT);
+    assertSendsSurvive(FaultKind.SILENT, Order.STRICT);
   }
 
   @Test
   @Tag("long")
   final void anUnreachableBrokerIsReachedAgain() {
-    survives(FaultKind.UNREACHABLE, Order.STRICT);
+    assertSendsSurvive(FaultKind.UNREACHABLE, Order.STRICT);
   }
 
   @Test
   @Tag("long")
   final void aPausePastTheDeadlineEndsEveryFutureInTime() {
-    BrokerFault fault = fault(FaultKind.PAUSED);
-    Duration deadline = confirm().multipliedBy(2);
-    SendScenario scenario = scenario(Order.STRICT, deadline);
+    BrokerFault fault = faultOrSkip(FaultKind.PAUSED);
+    Duration deadline = confirmTimeout().multipliedBy(2);
+    SendScenario scenario = newScenario(Order.STRICT, deadline);
     scenario.send(300);
-    scenario.awaitEnded(fixture().patience());
+    scenario.awaitAllCompleted(fixture().patience());
     fault.strike();
     int confirmed = scenario.ledger().count(Outcome.CONFIRMED);
     scenario.send(300);
-    scenario.awaitEnded(fixture().patience());
+    scenario.awaitAllCompleted(fixture().patience());
     assertEquals(
         confirmed, scenario.ledger().count(Outcome.CONFIRMED), "confirmed without the broker");
     fault.heal();
     scenario.sendUntilConfirmed(confirmed + 100);
-    scenario.awaitEnded(fixture().patience());
-    check(scenario);
+    scenario.awaitAllCompleted(fixture().patience());
+    closeAndCheck(scenario);
   }
 
   /** Asks the transport itself, since the retry of a producer would hide a wrong verdict. */
   @Test
   final void aSendThatIsCutAfterItsWriteIsNotReportedAsUnstored() {
-    BrokerFault fault = fault(FaultKind.CUT_BEFORE_ANSWER);
-    Place place = env().place(1);
-    Transport transport = env().connect(throughProxy());
-    Member reader = env().worker(place);
+    BrokerFault fault = faultOrSkip(FaultKind.CUT_BEFORE_ANSWER);
+    Place place = env().createTopic(1);
+    Transport transport = env().connect(configThroughProxy());
+    Member reader = env().startAcceptingMember(place);
     env().awaitTexts(reader, env().sendUntilConfirmed(transport, place, 0, "warm"));
     fault.strike();
     var cut = transport.send(Samples.message(place.topic(), 0, "cut"));
     // A client that needs another answer first does not write the message.
-    env().holdsWithin(confirm(), () -> reader.count("cut") > 0);
+    env().holdsWithin(confirmTimeout(), () -> reader.countArrivals("cut") > 0);
     fault.heal();
-    if (!env().isConfirmed(cut) && env().failed(cut).verdict() != Verdict.UNKNOWN) {
+    if (!env().isConfirmed(cut) && env().awaitFailure(cut).verdict() != Verdict.UNKNOWN) {
       env().awaitTexts(reader, env().sendUntilConfirmed(transport, place, 0, "later"));
       assertEquals(
-          0, reader.count("cut"), "deliveries after the verdict " + env().failed(cut).verdict());
+          0,
+          reader.countArrivals("cut"),
+          "deliveries after the verdict " + env().awaitFailure(cut).verdict());
     }
   }
 
   @Test
   final void aCutBeforeTheAnswerMakesDuplicatesAtMost() {
-    cutsBeforeAnswers(Order.STRICT);
+    assertSurvivesCutsBeforeAnswers(Order.STRICT);
   }
 
   @Test
   @Tag("long")
   final void aCutBeforeTheAnswerKeepsPipelinedOrder() {
-    cutsBeforeAnswers(Order.PIPELINED);
+    assertSurvivesCutsBeforeAnswers(Order.PIPELINED);
   }
 
-  private void cutsBeforeAnswers(Order order) {
-    BrokerFault fault = fault(FaultKind.CUT_BEFORE_ANSWER);
-    SendScenario scenario = scenario(order);
+  private void assertSurvivesCutsBeforeAnswers(Order order) {
+    BrokerFault fault = faultOrSkip(FaultKind.CUT_BEFORE_ANSWER);
+    SendScenario scenario = newScenario(order);
     scenario.send(100);
     scenario.awaitConfirmed(100);
     for (int round = 1; round <= 3; round++) {
-      long dropped = dropped();
+      long dropped = droppedByProxy();
       fault.strike();
       scenario.send(100);
-      last(aWhile());
+      letTimePass(faultDuration());
       fault.heal();
       scenario.awaitConfirmed(100 + 100 * round);
-      assertTrue(fixture().proxied().isEmpty() || dropped() > dropped, "no answer was dropped");
+      assertTrue(
+          fixture().proxied().isEmpty() || droppedByProxy() > dropped, "no answer was dropped");
     }
     checkAllConfirmed(scenario);
   }
 
-  private long dropped() {
+  private long droppedByProxy() {
     return fixture().proxied().map(way -> way.proxy().dropped()).orElse(0L);
   }
 
   @Test
   @Tag("long")
   final void aHalfOpenConnectionIsNoticed() {
-    BrokerFault fault = fault(FaultKind.HALF_OPEN);
-    SendScenario scenario = scenario(Order.STRICT);
+    BrokerFault fault = faultOrSkip(FaultKind.HALF_OPEN);
+    SendScenario scenario = newScenario(Order.STRICT);
     scenario.send(100);
     scenario.awaitConfirmed(100);
     fault.strike();
@@ -293,34 +298,36 @@ public abstract class SendFaults extends FaultConformance {
   @Test
   @Tag("long")
   final void closingMidFaultReportsWhatTheFuturesSay() {
-    BrokerFault fault = fault(FaultKind.PAUSED);
-    SendScenario scenario = scenario(Order.STRICT);
+    BrokerFault fault = faultOrSkip(FaultKind.PAUSED);
+    SendScenario scenario = newScenario(Order.STRICT);
     scenario.send(100);
     scenario.awaitConfirmed(100);
     fault.strike();
     scenario.send(200);
     SendReport report =
-        env().returned("Closing in mid-fault", fault::heal, () -> scenario.close(confirm()));
-    scenario.awaitEnded(Duration.ZERO);
+        env()
+            .callExpectingNoBlock(
+                "Closing in mid-fault", fault::heal, () -> scenario.close(confirmTimeout()));
+    scenario.awaitAllCompleted(Duration.ZERO);
     assertEquals(100, report.confirmed(), "confirmed without the broker");
     fault.heal();
-    check(scenario);
+    closeAndCheck(scenario);
   }
 
   @Test
   final void manyFaultsInARowCostNoOutcome() {
-    for (long seed : Seed.series(1, FOUND)) {
-      manyFaults(Order.STRICT, seed);
+    for (long seed : Seed.series(1, REGRESSION_SEEDS)) {
+      assertSurvivesManyFaults(Order.STRICT, seed);
     }
   }
 
   @Test
   final void manyFaultsInARowKeepPipelinedOrder() {
-    manyFaults(Order.PIPELINED, seed());
+    assertSurvivesManyFaults(Order.PIPELINED, seed());
   }
 
-  private void manyFaults(Order order, long seed) {
-    boolean longer = isLong() && seed == seed();
+  private void assertSurvivesManyFaults(Order order, long seed) {
+    boolean longer = isLongRun() && seed == seed();
     int faults = longer ? LONG_FAULTS : FAULTS;
     int sends = longer ? LONG_SENDS : SENDS;
     List<FaultKind> kinds =
@@ -329,18 +336,18 @@ public abstract class SendFaults extends FaultConformance {
             .toList();
     Assumptions.assumeFalse(kinds.isEmpty(), "nothing of this broker can be broken");
     Random random = new Random(seed);
-    SendScenario scenario = scenario(order, fixture().patience().multipliedBy(2), seed);
-    scenario.begin(sends, pace(longer ? LONG_PACE : PACE));
+    SendScenario scenario = newScenario(order, fixture().patience().multipliedBy(2), seed);
+    scenario.startSending(sends, scaledSendRate(longer ? LONG_SENDS_PER_SECOND : SENDS_PER_SECOND));
     int share = sends / (faults + 1);
     for (int i = 0; i < faults; i++) {
-      scenario.allow(i * share + share / 2);
+      scenario.allowSendsUpTo(i * share + share / 2);
       scenario.awaitCalls(i * share + share / 4);
-      strike(kinds.get(random.nextInt(kinds.size())), random, scenario, (i + 1) * share);
+      injectAndHeal(kinds.get(random.nextInt(kinds.size())), random, scenario, (i + 1) * share);
     }
-    scenario.allow(sends);
+    scenario.allowSendsUpTo(sends);
     scenario.awaitCalls(sends);
-    scenario.awaitEnded(fixture().patience().multipliedBy(3));
-    check(scenario);
+    scenario.awaitAllCompleted(fixture().patience().multipliedBy(3));
+    closeAndCheck(scenario);
     System.out.printf(
         "[bowline] %s, seed %d: %s%n", getClass().getSimpleName(), seed, scenario.ledger());
     int confirmed = scenario.ledger().count(Outcome.CONFIRMED);
@@ -348,19 +355,20 @@ public abstract class SendFaults extends FaultConformance {
   }
 
   /**
-   * The fault lasts up to {@link #aWhile}; every other time, the next one waits until something is
-   * confirmed.
+   * The fault lasts up to {@link #faultDuration}; every other time, the next one waits until
+   * something is confirmed.
    */
-  private void strike(FaultKind kind, Random random, SendScenario scenario, int meanwhile) {
-    long nanos = (long) (aWhile().toNanos() * random.nextDouble());
+  private void injectAndHeal(
+      FaultKind kind, Random random, SendScenario scenario, int allowedSends) {
+    long nanos = (long) (faultDuration().toNanos() * random.nextDouble());
     boolean thenGoesOn = random.nextBoolean();
     System.out.printf(
         "[bowline] %s for %d ms after %s%n", kind, nanos / 1_000_000, scenario.ledger());
-    BrokerFault fault = fault(kind);
-    scenario.send(BURST);
+    BrokerFault fault = faultOrSkip(kind);
+    scenario.send(BURST_MESSAGES);
     fault.strike();
-    scenario.allow(meanwhile);
-    last(Duration.ofNanos(nanos));
+    scenario.allowSendsUpTo(allowedSends);
+    letTimePass(Duration.ofNanos(nanos));
     fault.heal();
     if (thenGoesOn) {
       scenario.awaitAnotherConfirmed();

@@ -56,29 +56,29 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
 
   @Test
   final void onlyTheFaultOfAMessageIsOfThatMessage() {
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     Transport transport = env().transport();
     byte[] huge = new byte[fixture().tooLarge()];
     TransportException tooLarge =
-        env().failed(transport.send(Samples.message(place.topic(), 0, null, huge)));
+        env().awaitFailure(transport.send(Samples.message(place.topic(), 0, null, huge)));
     assertTrue(tooLarge.isOfMessage(), () -> "not of the message: " + tooLarge.getMessage());
-    String missing = Environment.name();
+    String missing = Environment.uniqueName();
     List<CompletableFuture<Receipt>> lost = new ArrayList<>();
     List<CompletableFuture<Receipt>> healthy = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
       lost.add(transport.send(Samples.message(missing, 0, "lost " + i)));
       healthy.add(transport.send(Samples.message(place.topic(), 0, "healthy " + i)));
     }
-    healthy.forEach(env()::confirmed);
+    healthy.forEach(env()::awaitReceipt);
     for (CompletableFuture<Receipt> send : lost) {
-      TransportException failure = env().failed(send);
+      TransportException failure = env().awaitFailure(send);
       assertFalse(failure.isOfMessage(), () -> "of the message: " + failure.getMessage());
     }
   }
 
   @Test
   final void oversizedMessagesInABurstFailAlone() {
-    List<Place> places = List.of(env().place(1), env().place(1));
+    List<Place> places = List.of(env().createTopic(1), env().createTopic(1));
     byte[] huge = new byte[fixture().tooLarge()];
     List<CompletableFuture<Receipt>> oversized = new ArrayList<>();
     List<CompletableFuture<Receipt>> small = new ArrayList<>();
@@ -87,7 +87,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
             .window(ProducerBuilder.DEFAULT_WINDOW_MESSAGES, 5L * huge.length + (1 << 20))
             .open()) {
       for (Place place : places) {
-        env().confirmed(producer.send(Message.to(place.topic()).text("first")));
+        env().awaitReceipt(producer.send(Message.to(place.topic()).text("first")));
       }
       for (int i = 0; i < 200; i++) {
         Message message = Message.to(places.get(i % 2).topic()).key("k" + i);
@@ -107,21 +107,23 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
     Optional<BrokerFault> link = slowLink();
     Assumptions.assumeTrue(link.isPresent(), "no way to slow the link down");
     TransportConfig config =
-        hasDefaultLimits() ? throughProxy() : throughProxy().confirmTimeout(SHORT_CONFIRM_TIMEOUT);
+        hasDefaultLimits()
+            ? configThroughProxy()
+            : configThroughProxy().confirmTimeout(SHORT_CONFIRM_TIMEOUT);
     // The slow link needs twice the confirm timeout to carry this many messages.
     int count = (int) (2 * config.confirmTimeout().toSeconds() * BODIES_PER_SECOND);
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     Connected far = connect(config);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     DirectProbe probe = new DirectProbe();
-    env().confirmed(probe.answer);
+    env().awaitReceipt(probe.lastSend);
     try (probe;
         ReliableProducer producer =
             new ProducerBuilder(far, "shop")
                 .window(count, 2L * count * BODY_BYTES)
-                .deadline(env().patience().plus(config.confirmTimeout().multipliedBy(4)))
+                .deadline(env().awaitTimeout().plus(config.confirmTimeout().multipliedBy(4)))
                 .open()) {
-      env().confirmed(producer.send(Message.to(place.topic()).text("first")));
+      env().awaitReceipt(producer.send(Message.to(place.topic()).text("first")));
       link.get().strike();
       Random random = new Random(seed());
       for (int i = 0; i < count; i++) {
@@ -146,8 +148,8 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
     List<String> keys = storedKeys(place);
     if (!sends.stream().allMatch(env()::isConfirmed) || keys.size() > count) {
       Assumptions.assumeTrue(
-          probe.longest.compareTo(config.confirmTimeout().dividedBy(3)) < 0,
-          () -> "the machine stalled: a send that avoided the slow link took " + probe.longest);
+          probe.longestWait.compareTo(config.confirmTimeout().dividedBy(3)) < 0,
+          () -> "the machine stalled: a send that avoided the slow link took " + probe.longestWait);
     }
     assertAllEnd(Outcome.CONFIRMED, sends);
     assertEquals(count, keys.stream().distinct().count(), "different messages at the broker");
@@ -161,22 +163,22 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
   private final class DirectProbe implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofMillis(100);
 
-    private final Message message = Message.to(env().place(1).topic()).text("probe");
+    private final Message message = Message.to(env().createTopic(1).topic()).text("probe");
     private final ReliableProducer producer =
         new ProducerBuilder(connect(fixture().config()), "probe").open();
-    private CompletableFuture<Receipt> answer = producer.send(message);
-    private long sentAt;
-    private boolean begun;
-    Duration longest = Duration.ZERO;
+    private CompletableFuture<Receipt> lastSend = producer.send(message);
+    private long sentAtNanos;
+    private boolean measuring;
+    Duration longestWait = Duration.ZERO;
 
     void measure() {
       long now = System.nanoTime();
-      Duration waited = begun ? Duration.ofNanos(now - sentAt) : INTERVAL;
-      longest = waited.compareTo(longest) > 0 ? waited : longest;
-      if (proxy().isPresent() && answer.isDone() && waited.compareTo(INTERVAL) >= 0) {
-        begun = true;
-        sentAt = now;
-        answer = producer.send(message);
+      Duration waited = measuring ? Duration.ofNanos(now - sentAtNanos) : INTERVAL;
+      longestWait = waited.compareTo(longestWait) > 0 ? waited : longestWait;
+      if (proxy().isPresent() && lastSend.isDone() && waited.compareTo(INTERVAL) >= 0) {
+        measuring = true;
+        sentAtNanos = now;
+        lastSend = producer.send(message);
       }
     }
 
@@ -188,8 +190,8 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
 
   /** The key of each stored message that has one, in a topic of one lane. */
   private List<String> storedKeys(Place place) {
-    env().store(place, 0, "last");
-    Member member = env().worker(place);
+    env().storeTexts(place, 0, "last");
+    Member member = env().startAcceptingMember(place);
     env().awaitTexts(member, "last");
     Map<String, String> byPosition = new TreeMap<>();
     for (Arrival arrival : member.arrivals()) {
@@ -209,8 +211,8 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
         if (expected != Outcome.CONFIRMED) {
           others.add("confirmed: " + send.join());
         }
-      } else if (failure(send).outcome() != expected) {
-        others.add(failure(send).toString());
+      } else if (failureOf(send).outcome() != expected) {
+        others.add(failureOf(send).toString());
       }
     }
     assertEquals(
@@ -220,7 +222,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
             "sends of " + sends.size() + " are not " + expected + "; the first: " + others.get(0));
   }
 
-  private static SendException failure(CompletableFuture<Receipt> failed) {
+  private static SendException failureOf(CompletableFuture<Receipt> failed) {
     return (SendException) failed.handle((receipt, failure) -> failure).join();
   }
 }

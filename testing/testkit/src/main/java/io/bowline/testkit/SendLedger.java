@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
  * Arrivals are added in the order of their lane.
  */
 public final class SendLedger {
-  private static final int MOST_FINDINGS = 20;
+  private static final int MAX_FINDINGS = 20;
 
-  private final Map<String, Entry> entries = new LinkedHashMap<>();
-  private final Map<String, KeyNumbers> keys = new LinkedHashMap<>();
+  private final Map<String, Entry> entriesById = new LinkedHashMap<>();
+  private final Map<String, KeyNumbers> numbersByKey = new LinkedHashMap<>();
   private final List<String> contradictions = new ArrayList<>();
-  private final Map<Outcome, Integer> ended = new LinkedHashMap<>();
-  private int contradicted;
+  private final Map<Outcome, Integer> countsByOutcome = new LinkedHashMap<>();
+  private int contradictionCount;
   private int duplicates;
 
   private final Order order;
@@ -48,15 +48,15 @@ public final class SendLedger {
   }
 
   private static final class Entry {
-    final int call;
+    final int callIndex;
     final @Nullable String key;
     final String body;
-    int endings;
+    int completionCount;
     @Nullable Outcome outcome;
-    @Nullable Arrived arrived;
+    @Nullable Arrived firstArrival;
 
-    Entry(int call, @Nullable String key, String body) {
-      this.call = call;
+    Entry(int callIndex, @Nullable String key, String body) {
+      this.callIndex = callIndex;
       this.key = key;
       this.body = body;
     }
@@ -64,10 +64,10 @@ public final class SendLedger {
 
   /** The state of a key after its first arrivals. */
   private static final class KeyNumbers {
-    int lastCall = -1;
-    long highest;
-    final Map<Long, String> bearers = new HashMap<>();
-    final TreeSet<Long> open = new TreeSet<>();
+    int lastCallIndex = -1;
+    long highestNumber;
+    final Map<Long, String> messageIdsByNumber = new HashMap<>();
+    final TreeSet<Long> missingNumbers = new TreeSet<>();
   }
 
   /**
@@ -93,112 +93,112 @@ public final class SendLedger {
 
   /** Records a message before send is called with it. */
   public synchronized void called(String id, @Nullable String key, String body) {
-    Entry entry = new Entry(entries.size(), key, body);
-    if (entries.putIfAbsent(id, entry) != null) {
+    Entry entry = new Entry(entriesById.size(), key, body);
+    if (entriesById.putIfAbsent(id, entry) != null) {
       throw new IllegalArgumentException("Called twice in one ledger: " + id);
     }
   }
 
   /** Records the outcome of a send. */
   public synchronized void ended(String id, Outcome outcome) {
-    Entry entry = entries.get(id);
+    Entry entry = entriesById.get(id);
     if (entry == null) {
-      contradict("an unknown future completed: " + id + " " + outcome);
+      addContradiction("an unknown future completed: " + id + " " + outcome);
       return;
     }
-    entry.endings++;
-    if (entry.endings > 1) {
-      contradict("ended twice: " + id + ", " + entry.outcome + " and then " + outcome);
+    entry.completionCount++;
+    if (entry.completionCount > 1) {
+      addContradiction("ended twice: " + id + ", " + entry.outcome + " and then " + outcome);
       return;
     }
     entry.outcome = outcome;
-    ended.merge(outcome, 1, Integer::sum);
+    countsByOutcome.merge(outcome, 1, Integer::sum);
   }
 
   /** Records a message found in the topic, in the order of its lane. */
   public synchronized void arrived(Arrived message) {
-    Entry entry = entries.get(message.id());
+    Entry entry = entriesById.get(message.id());
     if (entry == null) {
-      contradict("never sent: " + message);
+      addContradiction("never sent: " + message);
       return;
     }
-    Arrived before = entry.arrived;
-    if (!message.body().equals(entry.body) || !same(message.key(), entry.key)) {
-      contradict("changed on the way: " + message);
+    Arrived before = entry.firstArrival;
+    if (!message.body().equals(entry.body) || !areEqual(message.key(), entry.key)) {
+      addContradiction("changed on the way: " + message);
     } else if (before == null) {
-      entry.arrived = message;
-      firstArrival(message, entry);
+      entry.firstArrival = message;
+      checkFirstArrival(message, entry);
     } else {
       duplicates++;
-      if (!same(before.number(), message.number())) {
-        contradict("came again under another number: " + before + " and " + message);
+      if (!areEqual(before.number(), message.number())) {
+        addContradiction("came again under another number: " + before + " and " + message);
       }
     }
   }
 
-  private static boolean same(@Nullable Object one, @Nullable Object other) {
+  private static boolean areEqual(@Nullable Object one, @Nullable Object other) {
     return one == null ? other == null : one.equals(other);
   }
 
-  private void firstArrival(Arrived message, Entry entry) {
+  private void checkFirstArrival(Arrived message, Entry entry) {
     if (message.key() == null) {
       return;
     }
-    KeyNumbers seen = keys.computeIfAbsent(message.key(), fresh -> new KeyNumbers());
-    if (entry.call < seen.lastCall) {
-      contradict("out of order: " + message + " came after a later one of its key");
+    KeyNumbers seen = numbersByKey.computeIfAbsent(message.key(), fresh -> new KeyNumbers());
+    if (entry.callIndex < seen.lastCallIndex) {
+      addContradiction("out of order: " + message + " came after a later one of its key");
     }
-    seen.lastCall = Math.max(seen.lastCall, entry.call);
+    seen.lastCallIndex = Math.max(seen.lastCallIndex, entry.callIndex);
     Stamp.KeyNumber number = message.number();
     if (number == null) {
-      contradict("without a number: " + message);
+      addContradiction("without a number: " + message);
     } else {
-      numbered(message, number, seen);
+      checkKeyNumber(message, number, seen);
     }
   }
 
-  private void numbered(Arrived message, Stamp.KeyNumber number, KeyNumbers seen) {
-    String other = seen.bearers.putIfAbsent(number.sequence(), message.id());
+  private void checkKeyNumber(Arrived message, Stamp.KeyNumber number, KeyNumbers seen) {
+    String other = seen.messageIdsByNumber.putIfAbsent(number.sequence(), message.id());
     if (other != null) {
-      contradict("one number for two messages: " + other + " and " + message);
+      addContradiction("one number for two messages: " + other + " and " + message);
     }
     if (number.first()) {
-      seen.open.clear();
+      seen.missingNumbers.clear();
     } else {
-      for (long missing = seen.highest + 1; missing < number.sequence(); missing++) {
-        seen.open.add(missing);
+      for (long missing = seen.highestNumber + 1; missing < number.sequence(); missing++) {
+        seen.missingNumbers.add(missing);
       }
     }
-    seen.open.remove(number.sequence());
+    seen.missingNumbers.remove(number.sequence());
     for (long dead = number.firstVoided(); dead <= number.lastVoided(); dead++) {
-      seen.open.remove(dead);
-      String bearer = seen.bearers.get(dead);
+      seen.missingNumbers.remove(dead);
+      String bearer = seen.messageIdsByNumber.get(dead);
       if (bearer != null && outcome(bearer) == Outcome.CONFIRMED) {
-        contradict("called void by " + message + " though confirmed: " + bearer);
+        addContradiction("called void by " + message + " though confirmed: " + bearer);
       }
     }
-    seen.highest = Math.max(seen.highest, number.sequence());
+    seen.highestNumber = Math.max(seen.highestNumber, number.sequence());
   }
 
   /** The outcome of a send; null if it has not completed, or was not called. */
   public synchronized @Nullable Outcome outcome(String id) {
-    Entry entry = entries.get(id);
+    Entry entry = entriesById.get(id);
     return entry == null ? null : entry.outcome;
   }
 
   /** The number of sends with this outcome. */
   public synchronized int count(Outcome outcome) {
-    return ended.getOrDefault(outcome, 0);
+    return countsByOutcome.getOrDefault(outcome, 0);
   }
 
   /** The number of recorded sends. */
   public synchronized int calls() {
-    return entries.size();
+    return entriesById.size();
   }
 
   /** The number of sends that have not completed. */
   public synchronized int unended() {
-    return entries.size() - ended.values().stream().mapToInt(Integer::intValue).sum();
+    return entriesById.size() - countsByOutcome.values().stream().mapToInt(Integer::intValue).sum();
   }
 
   /** The number of duplicates found. */
@@ -208,33 +208,34 @@ public final class SendLedger {
 
   /** The ids of confirmed messages that have not been found yet. */
   public synchronized List<String> missing() {
-    return entries.entrySet().stream()
+    return entriesById.entrySet().stream()
         .filter(each -> each.getValue().outcome == Outcome.CONFIRMED)
-        .filter(each -> each.getValue().arrived == null)
+        .filter(each -> each.getValue().firstArrival == null)
         .map(Map.Entry::getKey)
         .toList();
   }
 
   /**
-   * All contradictions, one sentence each: the first {@value #MOST_FINDINGS}, and the number of the
+   * All contradictions, one sentence each: the first {@value #MAX_FINDINGS}, and the number of the
    * others. Call it once all sends have completed and the topic has been read.
    */
   public synchronized List<String> findings() {
     List<String> all = new ArrayList<>(contradictions);
-    int more = contradicted - contradictions.size();
-    for (Map.Entry<String, Entry> each : entries.entrySet()) {
-      String finding = finding(each.getKey(), each.getValue());
-      if (finding != null && all.size() < MOST_FINDINGS) {
+    int more = contradictionCount - contradictions.size();
+    for (Map.Entry<String, Entry> each : entriesById.entrySet()) {
+      String finding = findContradiction(each.getKey(), each.getValue());
+      if (finding != null && all.size() < MAX_FINDINGS) {
         all.add(finding);
       } else if (finding != null) {
         more++;
       }
     }
-    Map<String, Integer> unexplained = order == Order.PIPELINED ? absent() : Map.of();
-    keys.forEach(
+    Map<String, Integer> unexplained =
+        order == Order.PIPELINED ? countFailedAndAbsentByKey() : Map.of();
+    numbersByKey.forEach(
         (key, seen) -> {
-          if (seen.open.size() > unexplained.getOrDefault(key, 0)) {
-            all.add("a consumer would miss " + seen.open + " of key " + key);
+          if (seen.missingNumbers.size() > unexplained.getOrDefault(key, 0)) {
+            all.add("a consumer would miss " + seen.missingNumbers + " of key " + key);
           }
         });
     if (more > 0) {
@@ -247,32 +248,32 @@ public final class SendLedger {
    * How many sends of each key failed and did not arrive. In pipelined order a later message
    * contains their numbers, and at the end there may be none.
    */
-  private Map<String, Integer> absent() {
+  private Map<String, Integer> countFailedAndAbsentByKey() {
     Map<String, Integer> absent = new HashMap<>();
-    for (Entry entry : entries.values()) {
-      if (entry.key != null && entry.arrived == null && entry.outcome != Outcome.CONFIRMED) {
+    for (Entry entry : entriesById.values()) {
+      if (entry.key != null && entry.firstArrival == null && entry.outcome != Outcome.CONFIRMED) {
         absent.merge(entry.key, 1, Integer::sum);
       }
     }
     return absent;
   }
 
-  private static @Nullable String finding(String id, Entry entry) {
+  private static @Nullable String findContradiction(String id, Entry entry) {
     if (entry.outcome == null) {
       return "never ended: " + id;
     }
-    if (entry.outcome == Outcome.CONFIRMED && entry.arrived == null) {
+    if (entry.outcome == Outcome.CONFIRMED && entry.firstArrival == null) {
       return "confirmed and not there: " + id + " of key " + entry.key;
     }
-    if (entry.outcome == Outcome.REJECTED && entry.arrived != null) {
+    if (entry.outcome == Outcome.REJECTED && entry.firstArrival != null) {
       return "rejected and there: " + id + " of key " + entry.key;
     }
     return null;
   }
 
-  private void contradict(String what) {
-    contradicted++;
-    if (contradictions.size() < MOST_FINDINGS) {
+  private void addContradiction(String what) {
+    contradictionCount++;
+    if (contradictions.size() < MAX_FINDINGS) {
       contradictions.add(what);
     }
   }
@@ -281,6 +282,6 @@ public final class SendLedger {
   @Override
   public synchronized String toString() {
     return "%d calls, ended %s, %d not ended, %d duplicates"
-        .formatted(entries.size(), ended, unended(), duplicates);
+        .formatted(entriesById.size(), countsByOutcome, unended(), duplicates);
   }
 }

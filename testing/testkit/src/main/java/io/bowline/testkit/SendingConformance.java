@@ -38,10 +38,10 @@ abstract class SendingConformance extends Conformance {
   @Test
   @Tag("long")
   final void confirmedIsReadableByAnotherProcess() {
-    Place place = env().place(2);
-    env().store(place, 0, "one");
-    env().store(place, 1, "two");
-    OtherMember reader = env().otherMember(place, 2);
+    Place place = env().createTopic(2);
+    env().storeTexts(place, 0, "one");
+    env().storeTexts(place, 1, "two");
+    OtherMember reader = env().startOtherMember(place, 2);
     env()
         .await(
             "another process to read what was confirmed",
@@ -51,9 +51,9 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void aReceiptNamesItsMessage() {
-    Place place = env().place(2);
+    Place place = env().createTopic(2);
     Outgoing message = Samples.message(place.topic(), 1, "a");
-    Receipt receipt = env().confirmed(env().transport().send(message));
+    Receipt receipt = env().awaitReceipt(env().transport().send(message));
     assertEquals(message.messageId(), receipt.messageId());
     assertEquals(place.topic(), receipt.topic());
     assertEquals(1, receipt.lane());
@@ -61,10 +61,10 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void bodyKeyAndHeadersArriveUnchanged() {
-    Place place = env().place(1);
-    List<Outgoing> sent = Samples.of(place.topic());
-    sent.forEach(message -> env().confirmed(env().transport().send(message)));
-    Member member = env().worker(place);
+    Place place = env().createTopic(1);
+    List<Outgoing> sent = Samples.edgeCaseMessages(place.topic());
+    sent.forEach(message -> env().awaitReceipt(env().transport().send(message)));
+    Member member = env().startAcceptingMember(place);
     env()
         .await(
             sent.size() + " arrivals",
@@ -85,14 +85,14 @@ abstract class SendingConformance extends Conformance {
   /** An inbox skips a message whose id it knows, whatever lane it came by. */
   @Test
   final void messagesWithoutAStampHaveDifferentIdsInAllLanes() {
-    Place place = env().place(4);
+    Place place = env().createTopic(4);
     IntStream.range(0, 80)
         .mapToObj(
             i -> new Outgoing("plain-" + i, place.topic(), i % 4, null, Map.of(), new byte[] {1}))
         .map(env().transport()::send)
         .toList()
-        .forEach(env()::confirmed);
-    Member member = env().worker(place);
+        .forEach(env()::awaitReceipt);
+    Member member = env().startAcceptingMember(place);
     LongSupplier ids =
         () ->
             member.arrivals().stream()
@@ -108,94 +108,94 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void aBodyNearOneMebibyteArrivesWhole() {
-    Place place = env().place(1);
-    byte[] body = Samples.bytes(NEAR_ONE_MEBIBYTE);
-    env().confirmed(env().transport().send(Samples.message(place.topic(), 0, null, body)));
-    Member member = env().worker(place);
+    Place place = env().createTopic(1);
+    byte[] body = Samples.bytesOfEveryValue(NEAR_ONE_MEBIBYTE);
+    env().awaitReceipt(env().transport().send(Samples.message(place.topic(), 0, null, body)));
+    Member member = env().startAcceptingMember(place);
     env().await("the large body", () -> !member.arrivals().isEmpty(), () -> "nothing");
     assertArrayEquals(body, member.arrivals().get(0).delivery().body());
   }
 
   @Test
   final void sendsOfALaneKeepTheirOrder() {
-    Place place = env().place(2);
+    Place place = env().createTopic(2);
     String[] texts = IntStream.range(0, 200).mapToObj(i -> "m" + i).toArray(String[]::new);
-    env().store(place, 1, texts);
-    Member member = env().worker(place);
+    env().storeTexts(place, 1, texts);
+    Member member = env().startAcceptingMember(place);
     env().awaitTexts(member, texts);
     assertEquals(List.of(texts), env().firstArrivals());
   }
 
   @Test
   final void manyThreadsMaySendAtOnce() throws InterruptedException {
-    Place place = env().place(4);
+    Place place = env().createTopic(4);
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       int lane = i;
       String[] texts = IntStream.range(0, 50).mapToObj(n -> lane + "-" + n).toArray(String[]::new);
-      threads.add(new Thread(() -> env().store(place, lane, texts)));
+      threads.add(new Thread(() -> env().storeTexts(place, lane, texts)));
     }
     threads.forEach(Thread::start);
     for (Thread thread : threads) {
-      thread.join(env().patience().toMillis());
+      thread.join(env().awaitTimeout().toMillis());
     }
-    env().worker(place);
+    env().startAcceptingMember(place);
     env().await("200", () -> env().firstArrivals().size() == 200, () -> env().firstArrivals());
   }
 
   @Test
   final void aMissingTopicIsRefusedOrNotStored() {
-    String missing = Environment.name();
+    String missing = Environment.uniqueName();
     TransportException asked =
         assertThrows(TransportException.class, () -> env().transport().lanes(missing));
     assertEquals(Verdict.REFUSED, asked.verdict(), asked.getMessage());
     TransportException sent =
-        env().failed(env().transport().send(Samples.message(missing, 0, "nowhere")));
+        env().awaitFailure(env().transport().send(Samples.message(missing, 0, "nowhere")));
     assertNotEquals(Verdict.UNKNOWN, sent.verdict(), sent.getMessage());
   }
 
   @Test
   final void tooLargeIsRefusedAndItsNeighboursConfirm() {
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     Outgoing huge = Samples.message(place.topic(), 0, null, new byte[fixture().tooLarge()]);
     var before = env().transport().send(Samples.message(place.topic(), 0, "before"));
     var refused = env().transport().send(huge);
     var after = env().transport().send(Samples.message(place.topic(), 0, "after"));
-    TransportException failure = env().failed(refused);
+    TransportException failure = env().awaitFailure(refused);
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
-    env().confirmed(before);
-    env().confirmed(after);
-    env().awaitTexts(env().worker(place), "before", "after");
+    env().awaitReceipt(before);
+    env().awaitReceipt(after);
+    env().awaitTexts(env().startAcceptingMember(place), "before", "after");
     assertEquals(List.of("before", "after"), env().firstArrivals());
   }
 
   @Test
   final void aSeveredSendEndsUnknown() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(1);
-    Transport transport = env().connect(fixture().config().confirmTimeout(soon()));
-    Member member = env().worker(place);
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(1);
+    Transport transport = env().connect(fixture().config().confirmTimeout(shortTimeout()));
+    Member member = env().startAcceptingMember(place);
     env().sendUntilConfirmed(transport, place, 0, "warm");
     broker.pause();
     var severed = transport.send(Samples.message(place.topic(), 0, "severed"));
-    assertEquals(Verdict.UNKNOWN, env().failed(severed).verdict());
+    assertEquals(Verdict.UNKNOWN, env().awaitFailure(severed).verdict());
     broker.heal();
     env().awaitTexts(member, env().sendUntilConfirmed(transport, place, 0, "later"));
-    assertEquals(Verdict.UNKNOWN, env().failed(severed).verdict(), "a send completes once");
+    assertEquals(Verdict.UNKNOWN, env().awaitFailure(severed).verdict(), "a send completes once");
   }
 
   @Test
   final void sendNeverBlocksWhileTheBrokerIsPaused() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(2);
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(2);
     // The confirm timeout is long, so a send that wrongly blocks until its timeout would block
     // until the broker is back.
-    Transport transport = env().connect(fixture().config().confirmTimeout(env().patience()));
+    Transport transport = env().connect(fixture().config().confirmTimeout(env().awaitTimeout()));
     env().sendUntilConfirmed(transport, place, 0, "warm");
     broker.pause();
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     env()
-        .returns(
+        .runExpectingNoBlock(
             "20 sends to a paused broker",
             broker::heal,
             () -> {
@@ -212,7 +212,7 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void closeWaitsForSendsUnderWay() {
-    Place place = env().place(2);
+    Place place = env().createTopic(2);
     Transport transport = env().connect(fixture().config());
     assertEquals(2, transport.lanes(place.topic())); // as a producer asks before its first send
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
@@ -221,18 +221,18 @@ abstract class SendingConformance extends Conformance {
     }
     transport.close();
     assertTrue(sends.stream().allMatch(CompletableFuture::isDone), "close returned before them");
-    sends.forEach(env()::confirmed);
+    sends.forEach(env()::awaitReceipt);
     transport.close();
   }
 
   @Test
   final void aSendAfterCloseIsRefused() {
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     Transport transport = env().connect(fixture().config());
     env().sendUntilConfirmed(transport, place, 0, "before");
     transport.close();
     TransportException failure =
-        env().failed(transport.send(Samples.message(place.topic(), 0, "after")));
+        env().awaitFailure(transport.send(Samples.message(place.topic(), 0, "after")));
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
   }
 }

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 /** Tests accepting and releasing deliveries, and leaving them unsettled. */
 abstract class SettlingConformance extends SendingConformance {
   /** How long a lane may take to move to a new member, on brokers with lanes of members. */
-  static final Duration REBALANCE = Duration.ofSeconds(10);
+  static final Duration REBALANCE_TIMEOUT = Duration.ofSeconds(10);
 
   static {
     // If core is a module, initializing Transports exports its engines to the class path.
@@ -49,9 +49,9 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void acceptedDoesNotComeBack() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b");
-    Member first = env().worker(place);
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b");
+    Member first = env().startAcceptingMember(place);
     env().awaitTexts(first, "a", "b");
     first.close();
     assertOnlySentinelIsLeft(place);
@@ -59,160 +59,165 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void unsettledGoesToTheNextMember() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b", "c");
-    Member first = env().holder(place);
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b", "c");
+    Member first = env().startHoldingMember(place);
     env().awaitTexts(first, "a", "b", "c");
-    assertTrue(first.accept(first.latest("b")));
+    assertTrue(first.accept(first.latestArrival("b")));
     first.close();
-    env().awaitTexts(env().worker(place), "a", "c");
+    env().awaitTexts(env().startAcceptingMember(place), "a", "c");
   }
 
   /** Another program has copied the headers of a message to two messages of its own. */
   @Test
   final void messagesWithACopiedStampKeepTheirOwnIdsWhenRedelivered() {
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     Stamp stamp = new Stamp("order", "shop", 1, null, null, new Digest("orders").of(new byte[1]));
     Map<String, String> copied = Map.of(StampCodec.HEADER, StampCodec.write(stamp), "line", "1");
     for (String text : List.of("a", "b")) {
       Outgoing line = new Outgoing("order", place.topic(), 0, "k", copied, text.getBytes(UTF_8));
-      env().confirmed(env().transport().send(line));
+      env().awaitReceipt(env().transport().send(line));
     }
-    Member first = env().holder(place);
+    Member first = env().startHoldingMember(place);
     List<String> ids = idsOfAAndB(first);
     assertNotEquals(ids.get(0), ids.get(1));
     first.close();
-    assertEquals(ids, idsOfAAndB(env().worker(place)));
+    assertEquals(ids, idsOfAAndB(env().startAcceptingMember(place)));
   }
 
   private List<String> idsOfAAndB(Member member) {
     env().awaitTexts(member, "a", "b");
     return Stream.of("a", "b")
-        .map(text -> member.latest(text).delivery().asReceived().id())
+        .map(text -> member.latestArrival(text).delivery().asReceived().id())
         .toList();
   }
 
   @Test
   final void releasedComesBackNotBeforeItsDelay() {
-    Place place = env().place(1);
-    env().store(place, 0, "a");
-    Member member = env().holder(place);
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a");
+    Member member = env().startHoldingMember(place);
     env().awaitTexts(member, "a");
-    Arrival first = member.latest("a");
+    Arrival first = member.latestArrival("a");
     long releasedAt = System.nanoTime();
     assertTrue(member.release(first, Duration.ofSeconds(2)));
-    env().await("a to come back", () -> member.count("a") == 2, member::texts);
-    long waited = NANOSECONDS.toMillis(member.latest("a").nanos() - releasedAt);
+    env().await("a to come back", () -> member.countArrivals("a") == 2, member::texts);
+    long waited = NANOSECONDS.toMillis(member.latestArrival("a").polledAtNanos() - releasedAt);
     assertTrue(waited >= 1_950, "came back after " + waited + " ms instead of 2 s");
     assertFalse(member.accept(first), "the first arrival was settled by its release");
-    assertTrue(member.accept(member.latest("a")));
+    assertTrue(member.accept(member.latestArrival("a")));
     member.close();
     assertOnlySentinelIsLeft(place);
   }
 
   @Test
   final void releasingOneMovesNoOther() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b", "c");
-    Member member = env().holder(place);
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b", "c");
+    Member member = env().startHoldingMember(place);
     env().awaitTexts(member, "a", "b", "c");
-    assertTrue(member.release(member.latest("b"), Duration.ofMillis(500)));
-    env().await("b to come back", () -> member.count("b") == 2, member::texts);
+    assertTrue(member.release(member.latestArrival("b"), Duration.ofMillis(500)));
+    env().await("b to come back", () -> member.countArrivals("b") == 2, member::texts);
     for (String text : List.of("a", "b", "c")) {
-      assertTrue(member.accept(member.latest(text)), text + " is ours and unsettled");
+      assertTrue(member.accept(member.latestArrival(text)), text + " is ours and unsettled");
     }
-    assertEquals(1, member.count("a"), "arrivals of a");
-    assertEquals(1, member.count("c"), "arrivals of c");
+    assertEquals(1, member.countArrivals("a"), "arrivals of a");
+    assertEquals(1, member.countArrivals("c"), "arrivals of c");
     member.close();
     assertOnlySentinelIsLeft(place);
   }
 
   @Test
   final void acceptingALaterOneDoesNotAcceptAnEarlierOne() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b", "c");
-    Member member = env().holder(place);
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b", "c");
+    Member member = env().startHoldingMember(place);
     env().awaitTexts(member, "a", "b", "c");
-    assertTrue(member.accept(member.latest("c")));
-    assertTrue(member.accept(member.latest("b")));
+    assertTrue(member.accept(member.latestArrival("c")));
+    assertTrue(member.accept(member.latestArrival("b")));
     member.close();
-    env().awaitTexts(env().worker(place), "a");
+    env().awaitTexts(env().startAcceptingMember(place), "a");
   }
 
   @Test
   final void aDeliverySettlesOnce() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b");
-    Member member = env().holder(place);
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b");
+    Member member = env().startHoldingMember(place);
     env().awaitTexts(member, "a", "b");
-    Arrival a = member.latest("a");
+    Arrival a = member.latestArrival("a");
     assertTrue(member.accept(a), "accepted once");
     assertFalse(member.accept(a), "accepted twice");
     assertFalse(member.release(a, Duration.ZERO), "released after it was accepted");
-    Arrival b = member.latest("b");
+    Arrival b = member.latestArrival("b");
     assertTrue(member.release(b, Duration.ofMillis(500)), "released once");
     assertFalse(member.release(b, Duration.ZERO), "released twice");
     assertFalse(member.accept(b), "accepted after it was released");
-    env().await("b to come back", () -> member.count("b") == 2, member::texts);
-    assertEquals(1, member.count("a"), "arrivals of a");
+    env().await("b to come back", () -> member.countArrivals("b") == 2, member::texts);
+    assertEquals(1, member.countArrivals("a"), "arrivals of a");
   }
 
   @Test
   final void settlingAfterOwnershipWasLostReturnsFalse() {
-    Place place = env().place(4);
+    Place place = env().createTopic(4);
     for (int lane = 0; lane < 4; lane++) {
-      env().store(place, lane, "lane " + lane);
+      env().storeTexts(place, lane, "lane " + lane);
     }
-    Member first = env().holder(place);
+    Member first = env().startHoldingMember(place);
     env().awaitTexts(first, "lane 0", "lane 1", "lane 2", "lane 3");
-    env().worker(place);
+    env().startAcceptingMember(place);
     // A broker that never takes a lane from a living member has none to lose here.
-    boolean moved = env().holdsWithin(REBALANCE, () -> !first.gone().isEmpty());
-    for (int lane : moved ? first.gone() : Set.<Integer>of()) {
-      assertFalse(first.accept(first.latest("lane " + lane)), "lane " + lane + " is gone");
+    boolean moved =
+        env().holdsWithin(REBALANCE_TIMEOUT, () -> !first.revokedOrLostLanes().isEmpty());
+    for (int lane : moved ? first.revokedOrLostLanes() : Set.<Integer>of()) {
+      assertFalse(first.accept(first.latestArrival("lane " + lane)), "lane " + lane + " is gone");
     }
-    int kept = IntStream.range(0, 4).filter(i -> !first.gone().contains(i)).findFirst().orElse(0);
-    assertFalse(first.acceptAfterLeaving(first.latest("lane " + kept)), "it left the group");
+    int kept =
+        IntStream.range(0, 4)
+            .filter(i -> !first.revokedOrLostLanes().contains(i))
+            .findFirst()
+            .orElse(0);
+    assertFalse(first.acceptAfterLeaving(first.latestArrival("lane " + kept)), "it left the group");
   }
 
   @Test
   final void acceptedWhileRevokingDoesNotComeBack() {
-    Place place = env().place(1);
-    env().store(place, 0, "a");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a");
     AcceptOnRevoke listener = new AcceptOnRevoke();
-    Subscription subscription = env().transport().subscribe(place.spec(), listener);
+    Subscription subscription = env().transport().subscribe(place.subscriptionSpec(), listener);
     listener.hold(subscription, env().awaitDelivery(subscription));
     subscription.close();
-    if (listener.accepted()) {
+    if (listener.hasAccepted()) {
       assertOnlySentinelIsLeft(place);
     } else {
-      env().awaitTexts(env().worker(place), "a");
+      env().awaitTexts(env().startAcceptingMember(place), "a");
     }
   }
 
   @Test
   @Tag("long")
   final void aDryRunLeavesItsMessages() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b");
     try (Subscription subscription = env().subscribe(place)) {
       subscription.capability(DryRunning.class).ifPresent(DryRunning::beginDryRun);
       env().awaitDelivery(subscription);
     }
-    env().awaitTexts(env().worker(place), "a", "b");
+    env().awaitTexts(env().startAcceptingMember(place), "a", "b");
   }
 
   @Test
   @Tag("long")
   final void prefetchedMessagesAreTakenInOrderAndCanBeAccepted() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b", "c");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b", "c");
     try (Subscription subscription = env().subscribe(place)) {
       Prefetching ahead =
           subscription
               .capability(Prefetching.class)
               .orElseGet(() -> Assumptions.abort("This transport does not prefetch"));
-      env().awaitOne(subscription);
+      env().awaitAndAcceptOne(subscription);
       for (String text : List.of("b", "c")) {
         List<Delivery> taken = ahead.takePrefetched(1);
         Delivery next = taken.isEmpty() ? env().awaitDelivery(subscription) : taken.get(0);
@@ -226,13 +231,13 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void attemptsNeverFall() {
-    Place place = env().place(1);
-    env().store(place, 0, "a");
-    Member member = env().holder(place);
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a");
+    Member member = env().startHoldingMember(place);
     for (int arrival = 1; arrival <= 4; arrival++) {
       int expected = arrival;
-      env().await("a again", () -> member.count("a") >= expected, member::texts);
-      assertTrue(member.release(member.latest("a"), Duration.ZERO));
+      env().await("a again", () -> member.countArrivals("a") >= expected, member::texts);
+      assertTrue(member.release(member.latestArrival("a"), Duration.ZERO));
     }
     int previous = 1;
     for (Arrival arrival : member.arrivals()) {
@@ -247,8 +252,8 @@ abstract class SettlingConformance extends SendingConformance {
    * arrive.
    */
   final void assertOnlySentinelIsLeft(Place place) {
-    env().store(place, 0, "sentinel");
-    Member next = env().holder(place);
+    env().storeTexts(place, 0, "sentinel");
+    Member next = env().startHoldingMember(place);
     env().awaitTexts(next, "sentinel");
     assertEquals(List.of("sentinel"), next.texts());
   }

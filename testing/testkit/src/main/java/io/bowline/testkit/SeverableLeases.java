@@ -26,7 +26,7 @@ public final class SeverableLeases implements LockLeases {
     severed = true;
   }
 
-  private LockLeases reached() {
+  private LockLeases requireConnected() {
     if (severed) {
       throw new IllegalStateException("The way to the store is cut");
     }
@@ -35,16 +35,16 @@ public final class SeverableLeases implements LockLeases {
 
   @Override
   public Optional<LockLease> take(String name, String owner, Duration length) {
-    return reached().take(name, owner, length);
+    return requireConnected().take(name, owner, length);
   }
 
   @Override
   public boolean renew(LockLease lease, Duration length) {
-    return reached().renew(lease, length);
+    return requireConnected().renew(lease, length);
   }
 
   @Override
   public void giveBack(LockLease lease) {
-    reached().giveBack(lease);
+    requireConnected().giveBack(lease);
   }
 }

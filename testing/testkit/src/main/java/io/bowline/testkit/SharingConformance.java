@@ -33,53 +33,53 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void everyGroupSeesEveryMessage() {
-    Place place = env().place(2, 2);
-    env().store(place, 0, "a", "b");
-    env().store(place, 1, "c", "d");
+    Place place = env().createTopic(2, 2);
+    env().storeTexts(place, 0, "a", "b");
+    env().storeTexts(place, 1, "c", "d");
     for (String group : place.groups()) {
-      env().awaitTexts(env().worker(place.of(group)), "a", "b", "c", "d");
+      env().awaitTexts(env().startAcceptingMember(place.withGroup(group)), "a", "b", "c", "d");
     }
   }
 
   @Test
   @Tag("long")
   final void twoMembersShareWithoutLoss() {
-    Place place = env().place(4);
-    env().worker(place);
-    env().worker(place);
+    Place place = env().createTopic(4);
+    env().startAcceptingMember(place);
+    env().startAcceptingMember(place);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       sends.add(env().sendKeyed(place, "k" + i, "m" + i));
     }
-    sends.forEach(env()::confirmed);
+    sends.forEach(env()::awaitReceipt);
     env().await("100 messages", () -> env().firstArrivals().size() == 100, env()::firstArrivals);
   }
 
   @Test
   final void bothMembersGetWork() {
-    Place place = env().place(4);
-    Member one = env().worker(place);
-    Member other = env().worker(place);
+    Place place = env().createTopic(4);
+    Member one = env().startAcceptingMember(place);
+    Member other = env().startAcceptingMember(place);
     Round round = new Round(env(), place);
-    round.untilHolds(
-        env().patience(), () -> !one.arrivals().isEmpty() && !other.arrivals().isEmpty());
+    round.sendUntil(
+        env().awaitTimeout(), () -> !one.arrivals().isEmpty() && !other.arrivals().isEmpty());
     assertFalse(one.arrivals().isEmpty(), "the first member got nothing");
     assertFalse(other.arrivals().isEmpty(), "the second member got nothing");
   }
 
   @Test
   final void aCrashedMembersMessagesMoveOn() {
-    Place place = env().place(1);
+    Place place = env().createTopic(1);
     List<String> all = List.of("a", "b", "c", "d", "e", "f");
-    env().store(place, 0, all.toArray(String[]::new));
-    OtherMember doomed = env().otherMember(place, 2);
+    env().storeTexts(place, 0, all.toArray(String[]::new));
+    OtherMember doomed = env().startOtherMember(place, 2);
     env()
         .await(
             "another process to be in mid-work",
             () -> doomed.settled().size() == 2 && doomed.received().size() > 2,
             () -> doomed);
     doomed.kill();
-    Member next = env().worker(place);
+    Member next = env().startAcceptingMember(place);
     env().awaitTexts(next, "c", "d", "e", "f");
     assertEquals(List.of("a", "b"), doomed.settled());
     assertEquals(List.of("c", "d", "e", "f"), env().firstArrivals(), "settled comes no more");
@@ -88,96 +88,101 @@ abstract class SharingConformance extends SettlingConformance {
   @Test
   @Tag("long")
   final void aSlowHandlerKeepsItsLanes() {
-    Place place = env().place(2);
-    env().store(place, 0, "a");
-    env().store(place, 1, "b");
-    Member slow = env().holder(place);
+    Place place = env().createTopic(2);
+    env().storeTexts(place, 0, "a");
+    env().storeTexts(place, 1, "b");
+    Member slow = env().startHoldingMember(place);
     env().awaitTexts(slow, "a", "b");
-    slow.want(0);
+    slow.setPollSize(0);
     Duration longer = fixture().lease().multipliedBy(3).dividedBy(2);
     boolean disturbed = env().holdsWithin(longer, () -> slow.arrivals().size() > 2);
     assertFalse(disturbed, () -> "something came while nothing was wanted: " + slow.texts());
-    assertTrue(slow.accept(slow.latest("a")), "a is still ours");
-    assertTrue(slow.accept(slow.latest("b")), "b is still ours");
+    assertTrue(slow.accept(slow.latestArrival("a")), "a is still ours");
+    assertTrue(slow.accept(slow.latestArrival("b")), "b is still ours");
     slow.close();
     assertOnlySentinelIsLeft(place);
   }
 
   @Test
   final void joiningAndLeavingMidStreamLosesNothingAndKeepsOrder() {
-    Place place = env().place(4);
-    Member first = env().worker(place);
+    Place place = env().createTopic(4);
+    Member first = env().startAcceptingMember(place);
     Round round = new Round(env(), place);
-    round.untilHolds(env().patience(), () -> first.arrivals().size() >= 20);
-    Member second = env().worker(place);
-    round.untilHolds(REBALANCE, () -> second.arrivals().size() >= 20);
+    round.sendUntil(env().awaitTimeout(), () -> first.arrivals().size() >= 20);
+    Member second = env().startAcceptingMember(place);
+    round.sendUntil(REBALANCE_TIMEOUT, () -> second.arrivals().size() >= 20);
     first.close();
     int before = second.arrivals().size();
-    round.untilHolds(env().patience(), () -> second.arrivals().size() >= before + 20);
+    round.sendUntil(env().awaitTimeout(), () -> second.arrivals().size() >= before + 20);
     env()
         .await(
-            "all of " + round.sent().size(),
-            () -> env().firstArrivals().size() >= round.sent().size(),
+            "all of " + round.sentTexts().size(),
+            () -> env().firstArrivals().size() >= round.sentTexts().size(),
             () -> env().firstArrivals().size() + " of them");
-    assertEquals(Round.byKey(round.sent()), Round.byKey(env().firstArrivals()));
+    assertEquals(Round.groupByKey(round.sentTexts()), Round.groupByKey(env().firstArrivals()));
   }
 
   @Test
   final void lanesAreAssignedBeforeTheirDeliveries() {
-    Place place = env().place(4);
-    env().worker(place);
+    Place place = env().createTopic(4);
+    env().startAcceptingMember(place);
     Round round = new Round(env(), place);
-    round.untilHolds(env().patience(), () -> env().seen().size() >= 20);
-    Member second = env().worker(place);
-    round.untilHolds(REBALANCE, () -> second.arrivals().size() >= 20);
-    for (Arrival arrival : env().seen()) {
-      assertTrue(arrival.term().held(), () -> arrival + " came by a lane that was not assigned");
+    round.sendUntil(env().awaitTimeout(), () -> env().allArrivals().size() >= 20);
+    Member second = env().startAcceptingMember(place);
+    round.sendUntil(REBALANCE_TIMEOUT, () -> second.arrivals().size() >= 20);
+    for (Arrival arrival : env().allArrivals()) {
+      assertTrue(
+          arrival.assignment().assigned(), () -> arrival + " came by a lane that was not assigned");
     }
   }
 
   @Test
   final void aLaneHasOneOwnerDuringItsHandOver() {
-    Place place = env().place(2);
-    env().store(place, 0, "a");
-    env().store(place, 1, "b");
+    Place place = env().createTopic(2);
+    env().storeTexts(place, 0, "a");
+    env().storeTexts(place, 1, "b");
     SlowHandOver first = new SlowHandOver(env());
     Member second;
-    try (Subscription subscription = env().transport().subscribe(place.spec(), first)) {
+    try (Subscription subscription = env().transport().subscribe(place.subscriptionSpec(), first)) {
       Assumptions.assumeTrue(
           subscription.holdsLanesAlone(), "Nothing to show: members share lanes");
       env().awaitDelivery(subscription);
       env().awaitDelivery(subscription);
-      second = env().holder(place);
+      second = env().startHoldingMember(place);
       // A broker that takes no lane from a living member hands over only when it leaves.
       env()
           .holdsWithin(
-              REBALANCE,
+              REBALANCE_TIMEOUT,
               () -> {
                 subscription.poll(1, Duration.ofMillis(50));
                 return first.hasHandedOver() && !second.arrivals().isEmpty();
               });
-      first.noteShared();
+      first.recordSharedLanes();
     }
-    assertEquals(Set.of(), first.shared(), "lanes that two members owned at once");
+    assertEquals(Set.of(), first.sharedLanes(), "lanes that two members owned at once");
     env().awaitTexts(second, "a", "b");
   }
 
   @Test
   final void whoHoldsLanesAloneMissesNothingOfThem() {
-    Place place = env().place(4);
-    Member first = env().worker(place);
+    Place place = env().createTopic(4);
+    Member first = env().startAcceptingMember(place);
     Assumptions.assumeTrue(
-        first.call(Subscription::holdsLanesAlone),
+        first.callBetweenPolls(Subscription::holdsLanesAlone),
         "Nothing to show: whoHoldsLanesAloneMissesNothingOfThem: here members share lanes without"
             + " notice");
     Round round = new Round(env(), place);
-    round.untilHolds(env().patience(), () -> first.arrivals().size() >= 20);
-    Member second = env().worker(place);
-    round.untilHolds(REBALANCE, () -> second.arrivals().size() >= 20);
+    round.sendUntil(env().awaitTimeout(), () -> first.arrivals().size() >= 20);
+    Member second = env().startAcceptingMember(place);
+    round.sendUntil(REBALANCE_TIMEOUT, () -> second.arrivals().size() >= 20);
     second.close();
-    round.untilHolds(REBALANCE, () -> first.count(round.sent().get(round.sent().size() - 1)) > 0);
-    assertEquals(List.of(), Round.holes(first.arrivals()), "holes the first member saw");
-    assertEquals(List.of(), Round.holes(second.arrivals()), "holes the second member saw");
+    round.sendUntil(
+        REBALANCE_TIMEOUT,
+        () -> first.countArrivals(round.sentTexts().get(round.sentTexts().size() - 1)) > 0);
+    assertEquals(
+        List.of(), Round.findSkippedNumbers(first.arrivals()), "holes the first member saw");
+    assertEquals(
+        List.of(), Round.findSkippedNumbers(second.arrivals()), "holes the second member saw");
   }
 
   /**
@@ -186,11 +191,11 @@ abstract class SharingConformance extends SettlingConformance {
    */
   @Test
   final void latenessIsPositiveBoundedAndNeverChanges() {
-    Place place = env().place(1);
-    env().store(place, 0, "a");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
       Duration before = Capabilities.lossFacts(subscription).maxLateness();
-      env().awaitOne(subscription);
+      env().awaitAndAcceptOne(subscription);
       assertEquals(before, Capabilities.lossFacts(subscription).maxLateness());
       assertTrue(before.toMillis() > 0, before::toString);
       assertTrue(before.compareTo(fixture().patience()) <= 0, before::toString);
@@ -202,9 +207,9 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void pollNeverExceedsItsMax() {
-    Place place = env().place(2);
-    env().store(place, 0, Samples.texts("a", 20));
-    env().store(place, 1, Samples.texts("b", 20));
+    Place place = env().createTopic(2);
+    env().storeTexts(place, 0, Samples.numberedTexts("a", 20));
+    env().storeTexts(place, 1, Samples.numberedTexts("b", 20));
     Set<String> got = new TreeSet<>();
     try (Subscription subscription = env().subscribe(place)) {
       env()
@@ -224,23 +229,23 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void pollOfZeroReturnsNone() {
-    Place place = env().place(1);
-    env().store(place, 0, "a", "b");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a", "b");
     try (Subscription subscription = env().subscribe(place)) {
-      env().awaitOne(subscription);
+      env().awaitAndAcceptOne(subscription);
       for (int i = 0; i < 10; i++) {
         assertEquals(List.of(), subscription.poll(0, Duration.ofMillis(100)));
       }
-      env().awaitOne(subscription);
+      env().awaitAndAcceptOne(subscription);
     }
   }
 
   @Test
   final void pollKeepsItsTimeout() {
-    Place place = env().place(1);
-    env().store(place, 0, "a");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
-      env().awaitOne(subscription);
+      env().awaitAndAcceptOne(subscription);
       assertEquals(List.of(), pollEmpty(place, subscription, Duration.ZERO));
       long start = System.nanoTime();
       assertEquals(List.of(), pollEmpty(place, subscription, Duration.ofSeconds(1)));
@@ -255,18 +260,18 @@ abstract class SharingConformance extends SettlingConformance {
    */
   private List<Delivery> pollEmpty(Place place, Subscription subscription, Duration timeout) {
     return env()
-        .returned(
+        .callExpectingNoBlock(
             "An empty poll of " + timeout,
-            () -> env().store(place, 0, "late"),
+            () -> env().storeTexts(place, 0, "late"),
             () -> subscription.poll(10, timeout));
   }
 
   @Test
   final void anInterruptEndsThePollAndStaysSet() {
-    Place place = env().place(1);
-    env().store(place, 0, "a");
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
-      env().awaitOne(subscription);
+      env().awaitAndAcceptOne(subscription);
       Thread poller = Thread.currentThread();
       CompletableFuture<Void> alarm =
           CompletableFuture.runAsync(
@@ -274,8 +279,8 @@ abstract class SharingConformance extends SettlingConformance {
       assertEquals(List.of(), pollEmpty(place, subscription, Duration.ofHours(1)));
       alarm.join();
       assertTrue(Thread.interrupted(), "the flag was cleared");
-      env().store(place, 0, "b");
-      env().awaitOne(subscription);
+      env().storeTexts(place, 0, "b");
+      env().awaitAndAcceptOne(subscription);
     } finally {
       boolean cleared = Thread.interrupted();
       assertFalse(cleared, "an interrupt came late");

@@ -46,7 +46,7 @@ public abstract class SqlSessionConformance {
    */
   protected abstract void use(DataSource database) throws Exception;
 
-  private DataSource supported() throws SQLException {
+  private DataSource supportedDatabaseOrSkip() throws SQLException {
     DataSource database = database();
     try (Connection connection = database.getConnection()) {
       String product = connection.getMetaData().getDatabaseProductName();
@@ -60,7 +60,7 @@ public abstract class SqlSessionConformance {
   @Test
   final void aBorrowedConnectionGoesBackAsItCame() throws Exception {
     SessionCheck check = new SessionCheck(() -> true);
-    use(check.around(supported()));
+    use(check.wrap(supportedDatabaseOrSkip()));
     check.assertAllReturnedUnchanged();
   }
 
@@ -73,7 +73,8 @@ public abstract class SqlSessionConformance {
     List<Boolean> limited = new ArrayList<>();
     use(
         VanishingNode.afterEachStatement(
-            supported(), connection -> limited.add(VanishingNode.hasIdleLimit(connection))));
+            supportedDatabaseOrSkip(),
+            connection -> limited.add(VanishingNode.hasIdleLimit(connection))));
     assumeTrue(!limited.isEmpty(), "The store ran no prepared statement in a transaction");
     assertFalse(
         limited.contains(false),

@@ -42,15 +42,15 @@ public abstract class TopicFaults extends Conformance {
   private record Setup(
       Place place, Connected broker, ReliableConsumer consumer, Queue<String> handled) {}
 
-  private Setup setup() {
-    Place place = env().place(LANES);
-    TransportConfig config = fixture().config().confirmTimeout(soon());
+  private Setup createTopicAndConsumer() {
+    Place place = env().createTopic(LANES);
+    TransportConfig config = fixture().config().confirmTimeout(shortTimeout());
     Connected broker = new Connected(env().connect(config), config, opened -> {});
     Queue<String> handled = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
         new ConsumerBuilder(broker, place.topic(), place.group())
             .start(message -> handled.add(message.text()));
-    env().atEnd(consumer::close);
+    env().addCleanup(consumer::close);
     return new Setup(place, broker, consumer, handled);
   }
 
@@ -58,10 +58,10 @@ public abstract class TopicFaults extends Conformance {
    * Opens a producer with a short deadline, so that tests retry with a new message: a send to a
    * deleted lane fails at its deadline, and the next one uses another lane.
    */
-  private ReliableProducer producer(Setup setup) {
+  private ReliableProducer openProducer(Setup setup) {
     ReliableProducer producer =
-        new ProducerBuilder(setup.broker, "topic-faults").deadline(soon()).open();
-    env().atEnd(producer::close);
+        new ProducerBuilder(setup.broker, "topic-faults").deadline(shortTimeout()).open();
+    env().addCleanup(producer::close);
     return producer;
   }
 
@@ -87,38 +87,38 @@ public abstract class TopicFaults extends Conformance {
             () -> setup.handled + " and " + setup.consumer.health());
   }
 
-  private void createdAgain(int lanes) {
-    Setup setup = setup();
+  private void assertRecreatedTopicIsUsed(int lanes) {
+    Setup setup = createTopicAndConsumer();
     Place place = setup.place;
-    ReliableProducer producer = producer(setup);
+    ReliableProducer producer = openProducer(setup);
     sendAndAwait(setup, producer, "before");
     Assumptions.assumeTrue(
         fixture().deleteTopic(place.topic()), "this fixture cannot delete a topic");
     TopicSpec again = new TopicSpec(place.topic(), lanes, place.groups());
     env().connect(fixture().config()).admin().ensure(again);
     sendAndAwait(setup, producer, "after");
-    sendAndAwait(setup, producer(setup), "by a new producer");
+    sendAndAwait(setup, openProducer(setup), "by a new producer");
   }
 
   @Test
   final void aTopicThatIsCreatedAgainIsUsed() {
-    createdAgain(LANES);
+    assertRecreatedTopicIsUsed(LANES);
   }
 
   @Test
   final void aTopicThatIsCreatedAgainWithFewerLanesIsUsed() {
-    createdAgain(LANES / 2);
+    assertRecreatedTopicIsUsed(LANES / 2);
   }
 
   @Test
   final void aTopicThatIsCreatedAgainWithMoreLanesIsUsed() {
-    createdAgain(2 * LANES);
+    assertRecreatedTopicIsUsed(2 * LANES);
   }
 
   @Test
   final void aGroupThatIsDeletedIsCreatedAgain() {
-    Setup setup = setup();
-    ReliableProducer producer = producer(setup);
+    Setup setup = createTopicAndConsumer();
+    ReliableProducer producer = openProducer(setup);
     sendAndAwait(setup, producer, "before");
     Assumptions.assumeTrue(
         fixture().deleteGroup(setup.place.topic(), setup.place.group()),

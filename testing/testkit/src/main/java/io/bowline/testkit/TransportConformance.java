@@ -74,30 +74,30 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void aRestartLosesNoConfirmedMessage() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(2);
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(2);
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
     for (int i = 0; i < 200; i++) {
       Outgoing message = Samples.message(place.topic(), i % 2, "m" + i);
       sends.put("m" + i, env().transport().send(message));
       if (i == 100) {
-        sends.values().forEach(env()::confirmed);
+        sends.values().forEach(env()::awaitReceipt);
       }
     }
     broker.kill();
     broker.heal();
     sends.values().removeIf(send -> !env().isConfirmed(send));
-    Member member = env().worker(place);
+    Member member = env().startAcceptingMember(place);
     env().awaitTexts(member, sends.keySet().toArray(String[]::new));
   }
 
   @Test
   @Tag("long")
   final void sendsAndSubscriptionsResumeAfterARestart() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(2);
-    Transport transport = env().connect(fixture().config().confirmTimeout(soon()));
-    Member member = env().join(transport, place, true);
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(2);
+    Transport transport = env().connect(fixture().config().confirmTimeout(shortTimeout()));
+    Member member = env().startMember(transport, place, true);
     env().awaitTexts(member, env().sendUntilConfirmed(transport, place, 0, "before"));
     broker.kill();
     broker.heal();
@@ -108,26 +108,26 @@ public abstract class TransportConformance extends SelectingConformance {
   @Test
   @Tag("long")
   final void aDeliveryFromBeforeARestartSettlesTrulyOrNotAtAll() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(2);
-    Member member = env().holder(place);
-    env().store(place, 0, "held");
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(2);
+    Member member = env().startHoldingMember(place);
+    env().storeTexts(place, 0, "held");
     env().awaitTexts(member, "held");
-    Arrival held = member.latest("held");
+    Arrival held = member.latestArrival("held");
     broker.kill();
     broker.heal();
     String later = env().sendUntilConfirmed(env().transport(), place, 1, "later");
     env().awaitTexts(member, later);
-    boolean lostBefore = member.lost().contains(0);
+    boolean lostBefore = member.lostLanes().contains(0);
     boolean accepted = member.accept(held);
     assertFalse(lostBefore && accepted, "its lane was lost before it was accepted");
     member.close();
-    boolean settled = accepted && !member.lost().contains(0);
-    env().store(place, 0, "sentinel");
-    Member next = env().worker(place);
+    boolean settled = accepted && !member.lostLanes().contains(0);
+    env().storeTexts(place, 0, "sentinel");
+    Member next = env().startAcceptingMember(place);
     env().awaitTexts(next, "sentinel");
     if (settled) {
-      assertEquals(0, next.count("held"), "it was said to be settled, and came again");
+      assertEquals(0, next.countArrivals("held"), "it was said to be settled, and came again");
     } else {
       env().awaitTexts(next, "held");
     }
@@ -136,30 +136,33 @@ public abstract class TransportConformance extends SelectingConformance {
   @Test
   @Tag("long")
   final void aPauseEndsNoSubscription() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(1);
-    env().store(place, 0, "a");
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(1);
+    env().storeTexts(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
-      env().awaitOne(subscription);
+      env().awaitAndAcceptOne(subscription);
       broker.pause();
       List<Delivery> none =
           env()
-              .returned(
-                  "A poll of a paused broker", broker::heal, () -> subscription.poll(10, soon()));
+              .callExpectingNoBlock(
+                  "A poll of a paused broker",
+                  broker::heal,
+                  () -> subscription.poll(10, shortTimeout()));
       assertEquals(List.of(), none);
       broker.heal();
       env().sendUntilConfirmed(env().transport(), place, 0, "b");
-      env().awaitOne(subscription);
+      env().awaitAndAcceptOne(subscription);
     }
   }
 
   @Test
   final void aLostConnectionOfConsumersIsReportedUntilItIsBack() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(1);
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(1);
     BrokerState state = new BrokerState();
     Transport transport = env().connect(fixture().config().events(state));
-    try (Subscription subscription = transport.subscribe(place.spec(), new IgnoringListener())) {
+    try (Subscription subscription =
+        transport.subscribe(place.subscriptionSpec(), new IgnoringListener())) {
       broker.kill();
       env()
           .await(
@@ -184,26 +187,28 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void closingIsBoundedWhileTheBrokerIsPaused() {
-    BreakableBroker broker = env().breaksTheBroker();
-    Place place = env().place(1);
-    TransportConfig hasty = fixture().config().connectTimeout(soon()).confirmTimeout(soon());
-    Transport transport = env().answered("a connection", () -> env().connect(hasty));
+    BreakableBroker broker = env().breakableBrokerOrSkip();
+    Place place = env().createTopic(1);
+    TransportConfig hasty =
+        fixture().config().connectTimeout(shortTimeout()).confirmTimeout(shortTimeout());
+    Transport transport = env().retryUntilAnswered("a connection", () -> env().connect(hasty));
     Subscription subscription =
         env()
-            .answered(
-                "a subscription", () -> transport.subscribe(place.spec(), new IgnoringListener()));
-    subscription.poll(10, soon());
+            .retryUntilAnswered(
+                "a subscription",
+                () -> transport.subscribe(place.subscriptionSpec(), new IgnoringListener()));
+    subscription.poll(10, shortTimeout());
     broker.pause();
-    env().returns("Closing a subscription", broker::heal, subscription::close);
-    env().returns("Closing a transport", broker::heal, transport::close);
+    env().runExpectingNoBlock("Closing a subscription", broker::heal, subscription::close);
+    env().runExpectingNoBlock("Closing a transport", broker::heal, transport::close);
   }
 
   @Test
   final void anAddressWithoutBrokerIsNamedInTime() {
-    TransportConfig nowhere = fixture().nowhere().connectTimeout(soon());
+    TransportConfig nowhere = fixture().nowhere().connectTimeout(shortTimeout());
     TransportException failure =
         env()
-            .returned(
+            .callExpectingNoBlock(
                 "Connecting to an unreachable address",
                 () -> {},
                 () -> assertThrows(TransportException.class, () -> env().connect(nowhere)));
@@ -217,7 +222,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void anUnknownTopicCannotBeSubscribed() {
-    String missing = Environment.name();
+    String missing = Environment.uniqueName();
     SubscriptionSpec spec = new SubscriptionSpec(missing, missing + "-g", 10);
     TransportException failure =
         assertThrows(
@@ -228,31 +233,31 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void ensureMakesTheLanesOnce() {
-    Place place = env().place(3);
+    Place place = env().createTopic(3);
     TopicSpec spec = TopicSpec.of(place.topic()).groups(place.group());
     assertEquals(3, env().transport().lanes(place.topic()));
-    env().store(place, 2, "kept");
+    env().storeTexts(place, 2, "kept");
     env().transport().admin().ensure(spec.lanes(3));
     TransportException failure =
         assertThrows(
             TransportException.class, () -> env().transport().admin().ensure(spec.lanes(5)));
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
     assertEquals(3, env().transport().lanes(place.topic()));
-    env().awaitTexts(env().worker(place), "kept");
+    env().awaitTexts(env().startAcceptingMember(place), "kept");
   }
 
   @Test
   final void aPlanMakesNothingAndTellsWhatIsMissing() {
-    String topic = Environment.name();
+    String topic = Environment.uniqueName();
     TopicSpec spec = TopicSpec.of(topic).lanes(2).groups("billing").deadLetters(topic + "-dead");
     BrokerAdmin admin = env().transport().admin();
     List<Part> planned = admin.plan(spec).parts();
     assertTrue(planned.stream().allMatch(part -> part.state() == State.MISSING), planned::toString);
-    assertTrue(named(planned, "topic " + topic), planned::toString);
-    assertTrue(named(planned, "topic " + topic + "-dead"), planned::toString);
+    assertTrue(hasPart(planned, "topic " + topic), planned::toString);
+    assertTrue(hasPart(planned, "topic " + topic + "-dead"), planned::toString);
     assertEquals(planned, admin.plan(spec).parts(), "the first plan made something");
     List<Part> made = admin.ensure(spec).parts();
-    assertEquals(names(planned), names(made), "other things were made than were planned");
+    assertEquals(partNames(planned), partNames(made), "other things were made than were planned");
     assertTrue(made.stream().allMatch(part -> part.state() == State.MADE), made::toString);
     Provisioning after = admin.plan(spec);
     assertTrue(after.isAsAsked(), after::toString);
@@ -261,7 +266,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void aPlanTellsOtherLanesWithBothSides() {
-    Place place = env().place(3);
+    Place place = env().createTopic(3);
     Provisioning plan = env().transport().admin().plan(TopicSpec.of(place.topic()).lanes(5));
     assertEquals(3, plan.lanes());
     Part lanes = plan.parts(State.DIFFERENT).get(0);
@@ -271,18 +276,18 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void deadLettersOfOtherLanesAreTakenAsTheyAre() {
-    Place dead = env().place(3);
-    TopicSpec spec = TopicSpec.of(Environment.name()).lanes(2).deadLetters(dead.topic());
+    Place dead = env().createTopic(3);
+    TopicSpec spec = TopicSpec.of(Environment.uniqueName()).lanes(2).deadLetters(dead.topic());
     env().transport().admin().ensure(spec);
     assertEquals(3, env().transport().lanes(dead.topic()));
   }
 
-  private static Set<String> names(List<Part> parts) {
+  private static Set<String> partNames(List<Part> parts) {
     return parts.stream().map(Part::what).collect(Collectors.toSet());
   }
 
-  private static boolean named(List<Part> parts, String what) {
-    return names(parts).contains(what);
+  private static boolean hasPart(List<Part> parts, String what) {
+    return partNames(parts).contains(what);
   }
 
   @Test
@@ -291,12 +296,12 @@ public abstract class TransportConformance extends SelectingConformance {
     Transport transport = env().transport();
     Optional<TopicDeleting> deleting = transport.capability(TopicDeleting.class);
     assumeTrue(deleting.isPresent(), "this transport deletes no topics");
-    Place place = env().place(2);
+    Place place = env().createTopic(2);
     Place similar = new Place(place.topic() + "-0", List.of(place.group() + "-0"));
     transport.admin().ensure(new TopicSpec(similar.topic(), 2, similar.groups()));
     transport.lanes(similar.topic());
-    env().store(place, 0, "deleted");
-    env().store(similar, 0, "spared");
+    env().storeTexts(place, 0, "deleted");
+    env().storeTexts(similar, 0, "spared");
 
     TopicSpec spec = new TopicSpec(place.topic(), 2, place.groups());
     deleting.orElseThrow().delete(spec);
@@ -309,6 +314,6 @@ public abstract class TransportConformance extends SelectingConformance {
             "all parts are missing",
             () -> parts.get().stream().allMatch(part -> part.state() == Part.State.MISSING),
             parts);
-    env().awaitTexts(env().worker(similar), "spared");
+    env().awaitTexts(env().startAcceptingMember(similar), "spared");
   }
 }

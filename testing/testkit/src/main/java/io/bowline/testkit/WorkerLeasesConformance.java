@@ -38,20 +38,20 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class WorkerLeasesConformance {
   private static final Duration HOUR = Duration.ofHours(1);
-  private static final Duration NONE = Duration.ZERO;
-  private static final Duration MOMENT = Duration.ofMillis(1);
-  private static final Duration SHORT = Duration.ofMillis(400);
+  private static final Duration NO_COOL_DOWN = Duration.ZERO;
+  private static final Duration ONE_MILLISECOND = Duration.ofMillis(1);
+  private static final Duration SHORT_DURATION = Duration.ofMillis(400);
 
   /** The largest difference between the clocks of store and test during a short lease, in ms. */
-  private static final long TOLERANCE = 40;
+  private static final long CLOCK_TOLERANCE_MILLIS = 40;
 
   private static final int THREADS = 8;
-  private static final WorkerRange ONE = new WorkerRange(3, 3);
-  private static final WorkerRange OTHER = new WorkerRange(4, 4);
-  private static final WorkerRange SENTINEL = new WorkerRange(100, 100);
+  private static final WorkerRange ONE_WORKER = new WorkerRange(3, 3);
+  private static final WorkerRange OTHER_WORKER = new WorkerRange(4, 4);
+  private static final WorkerRange SENTINEL_WORKER = new WorkerRange(100, 100);
 
   private final String name = "ids-" + UUID.randomUUID();
-  private long time = 1_000;
+  private long lastReservedTime = 1_000;
 
   /** For subclasses. */
   protected WorkerLeasesConformance() {}
@@ -69,206 +69,243 @@ public abstract class WorkerLeasesConformance {
     return Patience.limit();
   }
 
-  private WorkerLeases open() {
+  private WorkerLeases openStore() {
     return open(name);
   }
 
-  private static LeaseTerms terms(Duration length, long from, long upTo) {
-    return new LeaseTerms(length, NONE, from, upTo);
+  private static LeaseTerms termsReserving(Duration length, long from, long upTo) {
+    return new LeaseTerms(length, NO_COOL_DOWN, from, upTo);
   }
 
   /** Terms for a time that was never used. */
-  private LeaseTerms terms(Duration length, Duration coolDown) {
-    time += 2;
-    return new LeaseTerms(length, coolDown, time, time + 1);
+  private LeaseTerms freshTerms(Duration length, Duration coolDown) {
+    lastReservedTime += 2;
+    return new LeaseTerms(length, coolDown, lastReservedTime, lastReservedTime + 1);
   }
 
-  private static Optional<WorkerLease> take(
+  private static Optional<WorkerLease> tryTakeLease(
       WorkerLeases store, WorkerRange range, LeaseTerms terms) {
     return store.take(range, UUID.randomUUID().toString(), terms);
   }
 
-  private WorkerLease taken(WorkerLeases store, WorkerRange range, Duration length) {
-    return take(store, range, terms(length, NONE)).orElseThrow();
+  private WorkerLease takeLeaseOrFail(WorkerLeases store, WorkerRange range, Duration length) {
+    return tryTakeLease(store, range, freshTerms(length, NO_COOL_DOWN)).orElseThrow();
   }
 
-  private WorkerLease awaitFree(WorkerLeases store, WorkerRange range) {
+  private WorkerLease takeWhenFree(WorkerLeases store, WorkerRange range) {
     List<WorkerLease> taken = new ArrayList<>();
     Patience.until(
         patience(),
         range + " is free",
-        () -> take(store, range, terms(HOUR, NONE)).map(taken::add).orElse(false),
+        () ->
+            tryTakeLease(store, range, freshTerms(HOUR, NO_COOL_DOWN))
+                .map(taken::add)
+                .orElse(false),
         () -> "that it is held");
     return taken.get(0);
   }
 
   /** Returns when all short leases have expired by the store's clock. */
-  private void passMoment(WorkerLeases store) {
-    taken(store, SENTINEL, MOMENT);
-    store.giveBack(awaitFree(store, SENTINEL), terms(MOMENT, NONE));
+  private void awaitShortLeases(WorkerLeases store) {
+    takeLeaseOrFail(store, SENTINEL_WORKER, ONE_MILLISECOND);
+    store.giveBack(takeWhenFree(store, SENTINEL_WORKER), freshTerms(ONE_MILLISECOND, NO_COOL_DOWN));
   }
 
-  private static void assertAtLeast(Duration least, long beganNanos) {
+  private static void assertElapsedAtLeast(Duration least, long beganNanos) {
     long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
-    assertTrue(took + TOLERANCE >= least.toMillis(), () -> "after " + took + " ms, not " + least);
+    assertTrue(
+        took + CLOCK_TOLERANCE_MILLIS >= least.toMillis(),
+        () -> "after " + took + " ms, not " + least);
   }
 
   @Test
   final void eachHolderHasAnotherWorkerIdOfTheRange() {
-    WorkerLeases store = open();
+    WorkerLeases store = openStore();
     WorkerRange three = new WorkerRange(1_021, 1_023);
     Set<Integer> workers = new TreeSet<>();
     for (int i = 0; i < 3; i++) {
-      workers.add(taken(store, three, HOUR).worker());
+      workers.add(takeLeaseOrFail(store, three, HOUR).worker());
     }
     assertEquals(Set.of(1_021, 1_022, 1_023), workers);
-    assertTrue(take(store, three, terms(HOUR, NONE)).isEmpty(), "all are held");
-    assertEquals(0, taken(store, new WorkerRange(0, 0), HOUR).worker());
+    assertTrue(
+        tryTakeLease(store, three, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(), "all are held");
+    assertEquals(0, takeLeaseOrFail(store, new WorkerRange(0, 0), HOUR).worker());
   }
 
   @Test
   final void aLeaseNamesItsHolder() {
     String owner = UUID.randomUUID().toString();
-    WorkerLease lease = open().take(ONE, owner, terms(HOUR, NONE)).orElseThrow();
+    WorkerLease lease =
+        openStore().take(ONE_WORKER, owner, freshTerms(HOUR, NO_COOL_DOWN)).orElseThrow();
     assertEquals(new WorkerLease(3, owner), lease);
   }
 
   @Test
   final void aLeaseExcludesOtherProcesses() {
-    WorkerLease lease = taken(open(), ONE, HOUR);
-    assertTrue(take(open(), ONE, terms(HOUR, NONE)).isEmpty(), "it is held");
-    assertTrue(open().renew(lease, terms(HOUR, NONE)), "its owner is known by the token alone");
+    WorkerLease lease = takeLeaseOrFail(openStore(), ONE_WORKER, HOUR);
+    assertTrue(
+        tryTakeLease(openStore(), ONE_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        "it is held");
+    assertTrue(
+        openStore().renew(lease, freshTerms(HOUR, NO_COOL_DOWN)),
+        "its owner is known by the token alone");
   }
 
   @Test
   final void namesAreApart() {
-    assertEquals(3, taken(open(), ONE, HOUR).worker());
-    assertEquals(3, taken(open(name + "-other"), ONE, HOUR).worker());
+    assertEquals(3, takeLeaseOrFail(openStore(), ONE_WORKER, HOUR).worker());
+    assertEquals(3, takeLeaseOrFail(open(name + "-other"), ONE_WORKER, HOUR).worker());
   }
 
   @Test
   final void anUnrenewedWorkerIsFreeAfterLeaseAndCoolDown() {
-    WorkerLeases store = open();
+    WorkerLeases store = openStore();
     long began = System.nanoTime();
-    assertTrue(take(store, OTHER, terms(MOMENT, HOUR)).isPresent());
-    assertTrue(take(store, ONE, terms(SHORT, SHORT)).isPresent());
-    awaitFree(store, ONE);
-    assertAtLeast(SHORT.multipliedBy(2), began);
-    assertTrue(take(store, OTHER, terms(HOUR, NONE)).isEmpty(), "its cool-down lasts an hour");
+    assertTrue(tryTakeLease(store, OTHER_WORKER, freshTerms(ONE_MILLISECOND, HOUR)).isPresent());
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, freshTerms(SHORT_DURATION, SHORT_DURATION)).isPresent());
+    takeWhenFree(store, ONE_WORKER);
+    assertElapsedAtLeast(SHORT_DURATION.multipliedBy(2), began);
+    assertTrue(
+        tryTakeLease(store, OTHER_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        "its cool-down lasts an hour");
   }
 
   @Test
   final void aRenewedLeaseIsKept() {
-    WorkerLeases store = open();
-    WorkerLease kept = taken(store, ONE, SHORT);
-    var left = taken(store, OTHER, SHORT);
-    assertTrue(store.renew(kept, terms(HOUR, NONE)));
-    assertEquals(left.worker(), awaitFree(store, OTHER).worker());
-    assertTrue(take(store, ONE, terms(HOUR, NONE)).isEmpty(), "it was renewed");
+    WorkerLeases store = openStore();
+    WorkerLease kept = takeLeaseOrFail(store, ONE_WORKER, SHORT_DURATION);
+    var left = takeLeaseOrFail(store, OTHER_WORKER, SHORT_DURATION);
+    assertTrue(store.renew(kept, freshTerms(HOUR, NO_COOL_DOWN)));
+    assertEquals(left.worker(), takeWhenFree(store, OTHER_WORKER).worker());
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        "it was renewed");
   }
 
   @Test
   final void aRenewalCountsFromItself() {
-    WorkerLeases store = open();
-    WorkerLease lease = taken(store, ONE, HOUR);
-    WorkerLease kept = taken(store, OTHER, MOMENT);
+    WorkerLeases store = openStore();
+    WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
+    WorkerLease kept = takeLeaseOrFail(store, OTHER_WORKER, ONE_MILLISECOND);
     long began = System.nanoTime();
-    assertTrue(store.renew(kept, terms(MOMENT, HOUR)));
-    assertTrue(store.renew(lease, terms(SHORT, SHORT)));
-    awaitFree(store, ONE);
-    assertAtLeast(SHORT.multipliedBy(2), began);
-    assertTrue(take(store, OTHER, terms(HOUR, NONE)).isEmpty(), "it was renewed for an hour");
+    assertTrue(store.renew(kept, freshTerms(ONE_MILLISECOND, HOUR)));
+    assertTrue(store.renew(lease, freshTerms(SHORT_DURATION, SHORT_DURATION)));
+    takeWhenFree(store, ONE_WORKER);
+    assertElapsedAtLeast(SHORT_DURATION.multipliedBy(2), began);
+    assertTrue(
+        tryTakeLease(store, OTHER_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        "it was renewed for an hour");
   }
 
   @Test
   final void aReleasedWorkerIsFreeAfterItsCoolDown() {
-    WorkerLeases store = open();
-    WorkerLease lease = taken(store, ONE, HOUR);
-    WorkerLease other = taken(store, OTHER, HOUR);
+    WorkerLeases store = openStore();
+    WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
+    WorkerLease other = takeLeaseOrFail(store, OTHER_WORKER, HOUR);
     long began = System.nanoTime();
-    store.giveBack(other, terms(HOUR, HOUR));
-    store.giveBack(lease, terms(HOUR, SHORT));
-    awaitFree(store, ONE);
-    assertAtLeast(SHORT, began);
-    assertTrue(take(store, OTHER, terms(HOUR, NONE)).isEmpty(), "its cool-down lasts an hour");
+    store.giveBack(other, freshTerms(HOUR, HOUR));
+    store.giveBack(lease, freshTerms(HOUR, SHORT_DURATION));
+    takeWhenFree(store, ONE_WORKER);
+    assertElapsedAtLeast(SHORT_DURATION, began);
+    assertTrue(
+        tryTakeLease(store, OTHER_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        "its cool-down lasts an hour");
   }
 
   @Test
   final void aReleasedLeaseCannotBeRenewed() {
-    WorkerLeases store = open();
-    WorkerLease lease = taken(store, ONE, HOUR);
-    store.giveBack(lease, terms(HOUR, NONE));
-    assertFalse(store.renew(lease, terms(HOUR, NONE)));
+    WorkerLeases store = openStore();
+    WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
+    store.giveBack(lease, freshTerms(HOUR, NO_COOL_DOWN));
+    assertFalse(store.renew(lease, freshTerms(HOUR, NO_COOL_DOWN)));
   }
 
   @Test
   final void aLostLeaseCanBeNeitherRenewedNorReleased() {
-    WorkerLeases store = open();
-    WorkerLease lost = taken(store, ONE, MOMENT);
-    WorkerLease next = awaitFree(store, ONE);
-    assertFalse(store.renew(lost, terms(MOMENT, NONE)), "another owner has it");
-    store.giveBack(lost, terms(MOMENT, NONE));
-    passMoment(store);
-    assertTrue(take(store, ONE, terms(HOUR, NONE)).isEmpty(), "another owner still has it");
-    assertTrue(store.renew(next, terms(HOUR, NONE)));
+    WorkerLeases store = openStore();
+    WorkerLease lost = takeLeaseOrFail(store, ONE_WORKER, ONE_MILLISECOND);
+    WorkerLease next = takeWhenFree(store, ONE_WORKER);
+    assertFalse(
+        store.renew(lost, freshTerms(ONE_MILLISECOND, NO_COOL_DOWN)), "another owner has it");
+    store.giveBack(lost, freshTerms(ONE_MILLISECOND, NO_COOL_DOWN));
+    awaitShortLeases(store);
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        "another owner still has it");
+    assertTrue(store.renew(next, freshTerms(HOUR, NO_COOL_DOWN)));
   }
 
   @Test
   final void aTimeThatMayHaveBeenUsedIsNotUsedAgain() {
-    WorkerLeases store = open();
-    assertTrue(take(store, ONE, terms(MOMENT, 10_000, 20_000)).isPresent());
-    passMoment(store);
-    assertTrue(take(open(), ONE, terms(HOUR, 20_000, 30_000)).isEmpty(), "used up to 20,000");
-    assertTrue(take(store, ONE, terms(HOUR, 20_001, 30_000)).isPresent());
+    WorkerLeases store = openStore();
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, termsReserving(ONE_MILLISECOND, 10_000, 20_000))
+            .isPresent());
+    awaitShortLeases(store);
+    assertTrue(
+        tryTakeLease(openStore(), ONE_WORKER, termsReserving(HOUR, 20_000, 30_000)).isEmpty(),
+        "used up to 20,000");
+    assertTrue(tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 20_001, 30_000)).isPresent());
   }
 
   @Test
   final void afterAReleaseOnlyTheUsedTimeCounts() {
-    WorkerLeases store = open();
-    WorkerLease lease = take(store, ONE, terms(HOUR, 10_000, 20_000)).orElseThrow();
-    store.giveBack(lease, terms(HOUR, 15_000, 15_000));
-    passMoment(store);
-    assertTrue(take(store, ONE, terms(HOUR, 15_000, 30_000)).isEmpty(), "used up to 15,000");
-    assertTrue(take(store, ONE, terms(HOUR, 15_001, 30_000)).isPresent());
+    WorkerLeases store = openStore();
+    WorkerLease lease =
+        tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 10_000, 20_000)).orElseThrow();
+    store.giveBack(lease, termsReserving(HOUR, 15_000, 15_000));
+    awaitShortLeases(store);
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 15_000, 30_000)).isEmpty(),
+        "used up to 15,000");
+    assertTrue(tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 15_001, 30_000)).isPresent());
   }
 
   @Test
   final void renewalsRaiseTheReservedTimeAndNeverLowerIt() {
-    WorkerLeases store = open();
-    WorkerLease lease = take(store, ONE, terms(HOUR, 10_000, 20_000)).orElseThrow();
-    assertTrue(store.renew(lease, terms(HOUR, 10_000, 30_000)));
-    assertTrue(store.renew(lease, terms(MOMENT, 10_000, 25_000)));
-    passMoment(store);
-    assertTrue(take(store, ONE, terms(HOUR, 30_000, 40_000)).isEmpty(), "used up to 30,000");
-    assertTrue(take(store, ONE, terms(HOUR, 30_001, 40_000)).isPresent());
+    WorkerLeases store = openStore();
+    WorkerLease lease =
+        tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 10_000, 20_000)).orElseThrow();
+    assertTrue(store.renew(lease, termsReserving(HOUR, 10_000, 30_000)));
+    assertTrue(store.renew(lease, termsReserving(ONE_MILLISECOND, 10_000, 25_000)));
+    awaitShortLeases(store);
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 30_000, 40_000)).isEmpty(),
+        "used up to 30,000");
+    assertTrue(tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 30_001, 40_000)).isPresent());
   }
 
   @Test
   final void oneThatWasUsedLaterIsPassedOverForAnother() {
-    WorkerLeases store = open();
-    WorkerRange both = new WorkerRange(ONE.first(), ONE.first() + 1);
-    WorkerLease ahead = take(store, both, terms(MOMENT, 10_000, 1_000_000)).orElseThrow();
-    WorkerLease other = take(store, both, terms(MOMENT, 10_000, 20_000)).orElseThrow();
+    WorkerLeases store = openStore();
+    WorkerRange both = new WorkerRange(ONE_WORKER.first(), ONE_WORKER.first() + 1);
+    WorkerLease ahead =
+        tryTakeLease(store, both, termsReserving(ONE_MILLISECOND, 10_000, 1_000_000)).orElseThrow();
+    WorkerLease other =
+        tryTakeLease(store, both, termsReserving(ONE_MILLISECOND, 10_000, 20_000)).orElseThrow();
     assertNotEquals(ahead.worker(), other.worker(), "used up to 1,000,000");
-    passMoment(store);
-    WorkerLease next = take(store, both, terms(HOUR, 30_000, 40_000)).orElseThrow();
+    awaitShortLeases(store);
+    WorkerLease next =
+        tryTakeLease(store, both, termsReserving(HOUR, 30_000, 40_000)).orElseThrow();
     assertEquals(other.worker(), next.worker(), "not " + ahead.worker());
   }
 
   @Test
   final void manyAtOnceGetDifferentWorkerIds() throws Exception {
     WorkerRange range = new WorkerRange(10, 9 + THREADS * THREADS);
-    LeaseTerms terms = terms(HOUR, NONE);
-    List<WorkerLeases> stores = Stream.generate(this::open).limit(THREADS).toList();
+    LeaseTerms terms = freshTerms(HOUR, NO_COOL_DOWN);
+    List<WorkerLeases> stores = Stream.generate(this::openStore).limit(THREADS).toList();
     List<Integer> all =
-        Concurrently.collect(THREADS, thread -> workers(stores.get(thread), range, terms));
+        Concurrently.collect(THREADS, thread -> takeWorkerIds(stores.get(thread), range, terms));
     assertEquals(THREADS * THREADS, Set.copyOf(all).size());
   }
 
-  private static List<Integer> workers(WorkerLeases store, WorkerRange range, LeaseTerms terms) {
+  private static List<Integer> takeWorkerIds(
+      WorkerLeases store, WorkerRange range, LeaseTerms terms) {
     List<Integer> workers = new ArrayList<>();
     for (int i = 0; i < THREADS; i++) {
-      workers.add(take(store, range, terms).orElseThrow().worker());
+      workers.add(tryTakeLease(store, range, terms).orElseThrow().worker());
     }
     return workers;
   }

@@ -83,7 +83,7 @@ final class BrokenLongRetries {
         private Delivery typed(Delivery original) {
           Interceptor typing =
               (method, call) -> method.equals("raw") ? buffered(original.raw()) : call.proceed();
-          Delivery typed = typing.around(Delivery.class, original);
+          Delivery typed = typing.wrap(Delivery.class, original);
           originals.put(typed, original);
           return typed;
         }

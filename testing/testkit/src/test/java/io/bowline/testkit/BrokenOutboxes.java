@@ -150,7 +150,7 @@ final class BrokenOutboxes {
     }
 
     @Override
-    Duration patience() {
+    Duration awaitTimeout() {
       return Duration.ofSeconds(5);
     }
 

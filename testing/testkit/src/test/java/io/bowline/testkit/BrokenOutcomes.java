@@ -43,7 +43,7 @@ final class BrokenOutcomes {
     }
 
     @Override
-    int haste() {
+    int speedFactor() {
       return 5;
     }
 
@@ -283,7 +283,7 @@ final class BrokenOutcomes {
   @CaughtBy("aKilledBrokerCostsNoOutcome")
   static final class LosesAFuture extends Broken {
     @Override
-    ReliableProducer producer(ReliableProducer healthy) {
+    ReliableProducer decorateProducer(ReliableProducer healthy) {
       AtomicInteger sends = new AtomicInteger();
       return new ForwardingProducer(healthy) {
         @Override
@@ -298,7 +298,7 @@ final class BrokenOutcomes {
   @CaughtBy("aPausePastTheDeadlineEndsEveryFutureInTime")
   static final class EndsLongAfterTheDeadline extends Broken {
     @Override
-    ReliableProducer producer(ReliableProducer healthy) {
+    ReliableProducer decorateProducer(ReliableProducer healthy) {
       return new ForwardingProducer(healthy) {
         @Override
         public CompletableFuture<Receipt> send(Message message) {
@@ -322,7 +322,7 @@ final class BrokenOutcomes {
   @CaughtBy("closingMidFaultReportsWhatTheFuturesSay")
   static final class ReportsOneMore extends Broken {
     @Override
-    ReliableProducer producer(ReliableProducer healthy) {
+    ReliableProducer decorateProducer(ReliableProducer healthy) {
       return new ForwardingProducer(healthy) {
         @Override
         public SendReport close(Duration timeout) {

@@ -93,25 +93,27 @@ final class MovingProducersTest {
   @Test
   void aFrozenProducerKeepsItsOwnOrderAndIsReported() {
     FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
-    ReliableProducer producer = topic.producer(transport).watermarks(Duration.ofMillis(200)).open();
-    env.confirmed(producer.send(Message.to(topic.name()).text("opens the topic")));
+    ReliableProducer producer =
+        topic.producerBuilder(transport).watermarks(Duration.ofMillis(200)).open();
+    env.awaitReceipt(producer.send(Message.to(topic.name()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
     grow(8);
-    assertEquals(0, topic.send(producer));
+    assertEquals(0, topic.sendRound(producer));
     transport.frozen = false;
     topic.sendUntilMoved(producer, 8);
 
-    topic.start();
+    topic.startMember();
     topic.awaitWaitingLanes(3);
     topic.assertInOrder(topic.place.group());
-    assertTrue(topic.metric("bowline.consumer.misplaced") > 0);
+    assertTrue(topic.metricSum("bowline.consumer.misplaced") > 0);
   }
 
   @Test
   void aProducerThatCannotWriteItsFencesContinuesWithItsOldLanes() {
-    ReliableProducer producer = topic.producer(new FreezingGrowth(env.transport(), OFTEN)).open();
-    topic.send(producer);
+    ReliableProducer producer =
+        topic.producerBuilder(new FreezingGrowth(env.transport(), OFTEN)).open();
+    topic.sendRound(producer);
     AtomicInteger failures = new AtomicInteger();
     broker.failMatching(message -> message.lane() == 3 && failures.incrementAndGet() > 0);
     Growable growth = env.transport().capability(Growable.class).orElseThrow();
@@ -119,10 +121,10 @@ final class MovingProducersTest {
     growth.advance(topic.name(), new Growth(2, 4, Growth.State.MOVING));
     Patience.until("a fence has failed", () -> failures.get() > 0);
 
-    assertEquals(0, topic.send(producer));
+    assertEquals(0, topic.sendRound(producer));
     broker.failMatching(message -> false);
     topic.sendUntilMoved(producer, 4);
-    topic.start();
+    topic.startMember();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
   }
@@ -149,8 +151,8 @@ final class MovingProducersTest {
             return Duration.ofDays(1);
           }
         };
-    ReliableProducer producer = topic.producer(lagging).open();
-    topic.send(producer);
+    ReliableProducer producer = topic.producerBuilder(lagging).open();
+    topic.sendRound(producer);
     broker.addLanes(topic.name(), 4);
     topic.sendUntilMoved(producer, 4);
 
@@ -159,7 +161,7 @@ final class MovingProducersTest {
         "two failures have made the producer count the lanes",
         () -> {
           broker.failNext(1, Verdict.NOT_STORED);
-          assertEquals(2, topic.send(producer));
+          assertEquals(2, topic.sendRound(producer));
           return recounts.get() > 1;
         });
   }
@@ -168,19 +170,19 @@ final class MovingProducersTest {
   void aMoveWaitsForAMessageThatIsBeingRetried() {
     ReliableProducer producer =
         topic
-            .producer(new FreezingGrowth(env.transport(), OFTEN))
+            .producerBuilder(new FreezingGrowth(env.transport(), OFTEN))
             .retry(Retry.forever().backoff(Duration.ofMillis(500), Duration.ofMillis(500)))
             .open();
     AtomicBoolean failed = new AtomicBoolean();
     broker.failMatching(
-        message -> GrowingTopic.SLOW.equals(message.key()) && !failed.getAndSet(true));
+        message -> GrowingTopic.SLOW_KEY.equals(message.key()) && !failed.getAndSet(true));
     CompletableFuture<BatchResult> first = producer.sendAll(topic.nextRound());
     grow(4);
     Patience.until("the producer has moved", () -> fences(2) > 1);
-    topic.send(producer);
+    topic.sendRound(producer);
     assertEquals(List.of(), first.join().unconfirmed());
 
-    topic.start();
+    topic.startMember();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
   }
@@ -194,8 +196,8 @@ final class MovingProducersTest {
             .window(10_000, 1_000)
             .maxBlock(Duration.ZERO)
             .open();
-    env.atEnd(producer::close);
-    Message message = Message.to(topic.name()).key(GrowingTopic.SLOW);
+    env.addCleanup(producer::close);
+    Message message = Message.to(topic.name()).key(GrowingTopic.SLOW_KEY);
     Patience.until(
         "the topic is looked up", () -> producer.sendAll(List.of(message)).join().allConfirmed());
     // The second exceeds its lane's share of the window. The last two are routed after the move.
@@ -213,7 +215,7 @@ final class MovingProducersTest {
 
     List<SendResult> results = producer.sendAll(batch).join().results();
 
-    assertEquals(2, topic.send(producer));
+    assertEquals(2, topic.sendRound(producer));
     assertEquals(Outcome.CONFIRMED, results.get(0).outcome());
     assertEquals(
         List.of(Outcome.REJECTED),
@@ -248,18 +250,18 @@ final class MovingProducersTest {
   void aProducerWithoutThePermissionToReadTheGrowthKeepsItsOwnOrder() {
     FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
     transport.unreadable = new TransportException(Verdict.REFUSED, "not permitted");
-    ReliableProducer producer = topic.producer(transport).open();
-    env.confirmed(producer.send(Message.to(topic.name()).text("opens the topic")));
+    ReliableProducer producer = topic.producerBuilder(transport).open();
+    env.awaitReceipt(producer.send(Message.to(topic.name()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
-    topic.send(producer);
+    topic.sendRound(producer);
     transport.frozen = false;
     topic.sendUntilMoved(producer, 4);
 
-    topic.start();
+    topic.startMember();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
-    assertEquals(1, topic.metric("bowline.producer.unprotected.moves"));
+    assertEquals(1, topic.metricSum("bowline.producer.unprotected.moves"));
   }
 
   @Test
@@ -269,23 +271,25 @@ final class MovingProducersTest {
     logged.list = new CopyOnWriteArrayList<>();
     logged.start();
     logger.addAppender(logged);
-    env.atEnd(() -> logger.detachAppender(logged));
+    env.addCleanup(() -> logger.detachAppender(logged));
     ReliableProducer producer =
-        topic.producer(env.transport()).watermarks(Duration.ofMillis(200)).open();
-    topic.release();
-    topic.start();
-    topic.send(producer);
+        topic.producerBuilder(env.transport()).watermarks(Duration.ofMillis(200)).open();
+    topic.releaseSlowMessage();
+    topic.startMember();
+    topic.sendRound(producer);
 
     broker.addLanes(topic.name(), 5);
     Patience.until(
         "the producer has moved",
-        () -> topic.send(producer) >= 0 && topic.metric("bowline.producer.unprotected.moves") > 0);
-    topic.send(producer);
+        () ->
+            topic.sendRound(producer) >= 0
+                && topic.metricSum("bowline.producer.unprotected.moves") > 0);
+    topic.sendRound(producer);
     producer.close();
 
     topic.awaitAll(topic.place.group());
     Patience.until("all is read", () -> broker.unaccepted(topic.name(), topic.place.group()) == 0);
-    assertEquals(List.of(), topic.alarms());
+    assertEquals(List.of(), topic.gapsAndSilences());
     assertEquals(5, broker.stored(topic.name()).stream().map(Outgoing::lane).distinct().count());
     numbersByKey()
         .forEach((key, numbers) -> assertEquals(countedUpTo(numbers.size()), numbers, key));
@@ -322,8 +326,8 @@ final class MovingProducersTest {
 
   @Test
   void theNumbersOfForgottenKeysDoNotStartAgainInTheirNewLanes() {
-    ReliableProducer producer = topic.producer(env.transport()).open();
-    topic.send(producer);
+    ReliableProducer producer = topic.producerBuilder(env.transport()).open();
+    topic.sendRound(producer);
     List<Message> beyondMemory =
         IntStream.range(0, 110_000)
             .mapToObj(i -> Message.to(topic.name()).key("once-" + i).text("1"))
@@ -334,7 +338,7 @@ final class MovingProducersTest {
     }
     grow(4);
     Patience.until("the producer has moved", () -> fences(2) > 1);
-    assertEquals(2, topic.send(producer));
+    assertEquals(2, topic.sendRound(producer));
 
     numbersByKey()
         .forEach(
@@ -346,26 +350,26 @@ final class MovingProducersTest {
   void aKeyInTheRetryStoreIsNotOvertakenInItsNewLanes() {
     InMemoryRetryStore store = new InMemoryRetryStore();
     StoredKeys stored = store.keys(topic.name(), topic.place.group());
-    ReliableProducer producer = topic.producer(env.transport()).open();
+    ReliableProducer producer = topic.producerBuilder(env.transport()).open();
     ReliableConsumer first = storing(store);
-    topic.send(producer);
+    topic.sendRound(producer);
     grow(4);
     topic.sendUntilMoved(producer, 4);
     awaitAcknowledged();
     first.close();
 
     storing(store); // it has seen no fence
-    topic.send(producer);
+    topic.sendRound(producer);
     grow(8);
     topic.sendUntilMoved(producer, 8);
     awaitAcknowledged();
 
-    assertEquals(List.of(), topic.finished(GrowingTopic.SLOW));
+    assertEquals(List.of(), topic.finishedNumbers(GrowingTopic.SLOW_KEY));
     assertEquals(1, stored.summary().keys());
-    topic.release();
-    assertTrue(stored.retry(GrowingTopic.SLOW));
+    topic.releaseSlowMessage();
+    assertTrue(stored.retry(GrowingTopic.SLOW_KEY));
     topic.assertInOrder(topic.place.group());
-    topic.send(producer);
+    topic.sendRound(producer);
     topic.assertInOrder(topic.place.group());
   }
 
@@ -373,8 +377,8 @@ final class MovingProducersTest {
   void aKeyThatIsStoredAfterItsNewLaneHasStartedIsFoundAtTheNextFence() {
     InMemoryRetryStore store = new InMemoryRetryStore();
     FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
-    ReliableProducer late = topic.producer(transport).open();
-    env.confirmed(late.send(Message.to(topic.name()).text("opens the topic")));
+    ReliableProducer late = topic.producerBuilder(transport).open();
+    env.awaitReceipt(late.send(Message.to(topic.name()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
     storing(store);
@@ -382,44 +386,46 @@ final class MovingProducersTest {
     env.send("other", forEachLane);
     awaitAcknowledged();
 
-    topic.send(late);
+    topic.sendRound(late);
     transport.frozen = false;
     topic.sendUntilMoved(late, 4);
     awaitAcknowledged();
 
-    assertEquals(List.of(), topic.finished(GrowingTopic.SLOW));
+    assertEquals(List.of(), topic.finishedNumbers(GrowingTopic.SLOW_KEY));
   }
 
   @Test
   void aLaneThatWaitsAtAFenceIsNotReportedAsSilent() {
     FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
-    ReliableProducer late = topic.producer(transport).open();
-    env.confirmed(late.send(Message.to(topic.name()).text("opens the topic")));
+    ReliableProducer late = topic.producerBuilder(transport).open();
+    env.awaitReceipt(late.send(Message.to(topic.name()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
-    topic.start();
+    topic.startMember();
     ReliableProducer dying =
         new ProducerBuilder(env.connected(), "dying").watermarks(Duration.ofMillis(200)).open();
-    env.atEnd(() -> dying.close(Duration.ZERO));
+    env.addCleanup(() -> dying.close(Duration.ZERO));
     dying.sendAll(Collections.nCopies(4, Message.to(topic.name()).text("no key"))).join();
     Patience.until("each lane has a watermark", () -> lanesWithWatermarks() == 4);
     awaitAcknowledged();
-    topic.send(late);
+    topic.sendRound(late);
     transport.frozen = false;
     topic.sendUntilMoved(late, 4);
     topic.awaitWaitingLanes(1);
 
-    int before = topic.alarms().size();
+    int before = topic.gapsAndSilences().size();
     broker.failMatching(message -> message.key() == null);
     Supplier<Set<Integer>> silent =
         () ->
-            topic.alarms().stream()
+            topic.gapsAndSilences().stream()
                 .skip(before)
                 .map(alarm -> ((Silence) alarm).chain().lane())
                 .collect(Collectors.toSet());
     Patience.until(
-        "other lanes are silent", () -> silent.get().containsAll(Set.of(1, 3)), topic::alarms);
-    assertFalse(silent.get().contains(2), () -> topic.alarms().toString());
+        "other lanes are silent",
+        () -> silent.get().containsAll(Set.of(1, 3)),
+        topic::gapsAndSilences);
+    assertFalse(silent.get().contains(2), () -> topic.gapsAndSilences().toString());
   }
 
   private long lanesWithWatermarks() {
@@ -439,7 +445,7 @@ final class MovingProducersTest {
   private ReliableConsumer storing(RetryStore store) {
     String group = topic.place.group();
     return topic
-        .consumer(group)
+        .consumerBuilder(group)
         .retry(Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1)))
         .retryStore(store, Duration.ofSeconds(1))
         .start(
@@ -447,14 +453,17 @@ final class MovingProducersTest {
               if (topic.isSlow(message)) {
                 throw new IllegalStateException("not yet");
               }
-              topic.finish(group, message);
+              topic.recordFinished(group, message);
             });
   }
 
   @Test
   void threadsThatSendWithoutAPauseKeepTheirOrderThroughFiveGrowths() throws Exception {
     ReliableProducer producer =
-        topic.producer(new FreezingGrowth(env.transport(), OFTEN)).window(2_000, 1 << 20).open();
+        topic
+            .producerBuilder(new FreezingGrowth(env.transport(), OFTEN))
+            .window(2_000, 1 << 20)
+            .open();
     Map<String, Integer> last = new ConcurrentHashMap<>();
     List<String> overtaking = new CopyOnWriteArrayList<>();
     Handler checking =
@@ -466,8 +475,8 @@ final class MovingProducersTest {
           }
           last.merge(message.key().orElseThrow(), number, Math::max);
         };
-    topic.consumer(topic.place.group()).start(checking);
-    topic.consumer(topic.place.group()).start(checking);
+    topic.consumerBuilder(topic.place.group()).start(checking);
+    topic.consumerBuilder(topic.place.group()).start(checking);
     AtomicInteger highestLane = new AtomicInteger();
     CompletableFuture<Void> grown =
         CompletableFuture.runAsync(
@@ -486,7 +495,7 @@ final class MovingProducersTest {
     grown.join();
     Patience.until("all is handled", () -> last.equals(sent), () -> last + " of " + sent);
     assertEquals(List.of(), overtaking);
-    assertEquals(List.of(), topic.alarms());
+    assertEquals(List.of(), topic.gapsAndSilences());
     numbersByKey()
         .forEach((key, numbers) -> assertEquals(countedUpTo(numbers.size()), numbers, key));
   }

@@ -60,8 +60,10 @@ final class MovingRelaysTest {
   private OutboxRelay relay(OutboxStore store, Duration checkInterval) {
     Transport transport = new FreezingGrowth(env.transport(), checkInterval);
     OutboxRelay relay =
-        OutboxRelay.of(store, topic.producer(transport)).lease(Duration.ofSeconds(2)).start();
-    env.atEnd(relay::close);
+        OutboxRelay.of(store, topic.producerBuilder(transport))
+            .lease(Duration.ofSeconds(2))
+            .start();
+    env.addCleanup(relay::close);
     Patience.until("the relay has all lanes", () -> relay.lanes() == outbox.lanes());
     relayed(List.of(Message.to(topic.name()).id(UUID.randomUUID().toString()).text("no key")));
     return relay;
@@ -91,7 +93,7 @@ final class MovingRelaysTest {
     link.cut = false;
     relayed(topic.nextRound());
 
-    topic.start();
+    topic.startMember();
     topic.awaitWaitingLanes(0);
     assertEquals(List.of(2, 2), lanesOfSlowKey());
     topic.assertInOrder(topic.place.group());
@@ -114,7 +116,7 @@ final class MovingRelaysTest {
     relayed(topic.nextRound());
 
     assertEquals(List.of(0, 2), lanesOfSlowKey());
-    topic.start();
+    topic.startMember();
     topic.awaitWaitingLanes(1);
     topic.assertInOrder(topic.place.group());
   }
@@ -151,7 +153,7 @@ final class MovingRelaysTest {
 
   private List<Integer> lanesOfSlowKey() {
     return broker.stored(topic.name()).stream()
-        .filter(stored -> GrowingTopic.SLOW.equals(stored.key()))
+        .filter(stored -> GrowingTopic.SLOW_KEY.equals(stored.key()))
         .sorted(Comparator.comparing(Outgoing::messageId))
         .map(Outgoing::lane)
         .toList();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SuppliedLogin implements AuthenticateCallbackHandler {
   /** The client setting that passes the supplier to this plug-in. */
-  private static final String SETTING = "bowline.credentials";
+  private static final String SUPPLIER_SETTING = "bowline.credentials";
 
   private record Source(Supplier<Credentials> credentials) {}
 
@@ -31,21 +31,21 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
    * The credentials whose user name was last sent. SCRAM asks for the password a round trip after
    * the name, and the two must match.
    */
-  private volatile @Nullable Credentials named;
+  private volatile @Nullable Credentials loginCredentials;
 
   /** The settings that make a client log in with these credentials. */
   public static Map<String, Object> settings(Supplier<Credentials> credentials) {
     return Map.of(
         SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS,
         SuppliedLogin.class,
-        SETTING,
+        SUPPLIER_SETTING,
         new Source(credentials));
   }
 
   @Override
   public void configure(
       Map<String, ?> settings, String mechanism, List<AppConfigurationEntry> jaas) {
-    source = (Source) settings.get(SETTING);
+    source = (Source) settings.get(SUPPLIER_SETTING);
   }
 
   @Override
@@ -53,10 +53,10 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
     for (Callback callback : callbacks) {
       if (callback instanceof NameCallback name) {
         Credentials current = Objects.requireNonNull(source).credentials.get();
-        named = current;
+        loginCredentials = current;
         name.setName(current.user());
       } else if (callback instanceof PasswordCallback password) {
-        password.setPassword(Objects.requireNonNull(named).password().toCharArray());
+        password.setPassword(Objects.requireNonNull(loginCredentials).password().toCharArray());
       } else {
         throw new UnsupportedCallbackException(callback); // SCRAM's extensions are optional
       }

@@ -30,9 +30,9 @@ public final class TlsFiles {
   private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
 
   /** The client setting that passes this object to the {@link Engines}. */
-  private static final String SETTING = "bowline.tls.files";
+  private static final String TLS_FILES_SETTING = "bowline.tls.files";
 
-  private static final List<String> LOCATIONS =
+  private static final List<String> STORE_LOCATION_SETTINGS =
       List.of(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG);
 
   /** Everything that a TLS context is made from. */
@@ -46,7 +46,7 @@ public final class TlsFiles {
   private Map<String, Object> settings = Map.of();
 
   private @Nullable Source loadedFrom;
-  private @Nullable SslEngineFactory loaded;
+  private @Nullable SslEngineFactory loadedFactory;
 
   private TlsFiles() {}
 
@@ -56,9 +56,10 @@ public final class TlsFiles {
    */
   public static Map<String, Object> settings(Map<String, String> user) {
     String factory = SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG;
-    return user.containsKey(factory) || LOCATIONS.stream().noneMatch(user::containsKey)
+    return user.containsKey(factory)
+            || STORE_LOCATION_SETTINGS.stream().noneMatch(user::containsKey)
         ? Map.of()
-        : Map.of(factory, Engines.class, SETTING, new TlsFiles());
+        : Map.of(factory, Engines.class, TLS_FILES_SETTING, new TlsFiles());
   }
 
   private synchronized void configure(Map<String, ?> ofClient) {
@@ -68,29 +69,29 @@ public final class TlsFiles {
         settings.put(name, ofClient.get(name));
       }
     }
-    var unused = current();
+    var unused = reloadIfChanged();
   }
 
   /**
    * Returns the factory for the files' current contents. Throws only if the files were never
    * usable, since a later read may see a half-written file.
    */
-  private synchronized SslEngineFactory current() {
-    Source source = new Source(settings, paths().stream().map(TlsFiles::content).toList());
-    if (loaded != null && source.equals(loadedFrom)) {
-      return loaded;
+  private synchronized SslEngineFactory reloadIfChanged() {
+    Source source = new Source(settings, storePaths().stream().map(TlsFiles::readContent).toList());
+    if (loadedFactory != null && source.equals(loadedFrom)) {
+      return loadedFactory;
     }
     try {
       SslEngineFactory next = new DefaultSslEngineFactory();
       next.configure(settings);
-      if (loaded != null) {
-        LOG.info("New connections to Kafka use the renewed certificates in {}", paths());
+      if (loadedFactory != null) {
+        LOG.info("New connections to Kafka use the renewed certificates in {}", storePaths());
       }
-      loaded = next;
+      loadedFactory = next;
       loadedFrom = source;
       return next;
     } catch (RuntimeException e) {
-      if (loaded == null) {
+      if (loadedFactory == null) {
         throw e;
       }
       if (warnings.allows("load")) {
@@ -98,15 +99,15 @@ public final class TlsFiles {
         LOG.warn(
             "Loading the changed certificates in {} failed with {}, so new connections to Kafka use"
                 + " the previous ones. Check the files and their passwords",
-            paths(),
+            storePaths(),
             Causes.root(e).getClass().getSimpleName());
       }
-      return loaded;
+      return loadedFactory;
     }
   }
 
-  private List<String> paths() {
-    return LOCATIONS.stream()
+  private List<String> storePaths() {
+    return STORE_LOCATION_SETTINGS.stream()
         .map(settings::get)
         .filter(Objects::nonNull)
         .map(String::valueOf)
@@ -116,7 +117,7 @@ public final class TlsFiles {
   /**
    * Reads a store file. Returns no bytes if it is unreadable, which loading the store then reports.
    */
-  private static ByteBuffer content(String path) {
+  private static ByteBuffer readContent(String path) {
     try {
       return ByteBuffer.wrap(Files.readAllBytes(Path.of(path)));
     } catch (IOException unreadable) {
@@ -130,32 +131,32 @@ public final class TlsFiles {
 
     @Override
     public void configure(Map<String, ?> settings) {
-      files = (TlsFiles) Objects.requireNonNull(settings.get(SETTING));
+      files = (TlsFiles) Objects.requireNonNull(settings.get(TLS_FILES_SETTING));
       files.configure(settings);
     }
 
-    private SslEngineFactory current() {
-      return Objects.requireNonNull(files).current();
+    private SslEngineFactory currentFactory() {
+      return Objects.requireNonNull(files).reloadIfChanged();
     }
 
     @Override
     public SSLEngine createClientSslEngine(String host, int port, String identification) {
-      return current().createClientSslEngine(host, port, identification);
+      return currentFactory().createClientSslEngine(host, port, identification);
     }
 
     @Override
     public SSLEngine createServerSslEngine(String host, int port) {
-      return current().createServerSslEngine(host, port);
+      return currentFactory().createServerSslEngine(host, port);
     }
 
     @Override
     public KeyStore keystore() {
-      return current().keystore();
+      return currentFactory().keystore();
     }
 
     @Override
     public KeyStore truststore() {
-      return current().truststore();
+      return currentFactory().truststore();
     }
 
     @Override

@@ -27,112 +27,112 @@ public final class Checker {
 
   public static final int MAX_KEYS = 1_000_000;
 
-  private static final int MAX_STRANGERS = 1_000;
+  private static final int MAX_UNSENT_ARRIVALS = 1_000;
 
   private final Path ledger;
   private final LedgerReader reader;
-  private final long start;
-  private final boolean inbox;
+  private final long startMillis;
+  private final boolean usesInbox;
   private final MessageTable messages = new MessageTable();
-  private final long[] latestOfKey = new long[MAX_KEYS];
+  private final long[] latestEffectByKey = new long[MAX_KEYS];
   private final ReportedGaps gaps = new ReportedGaps();
-  private final Set<Long> strangers = new TreeSet<>();
-  private final Set<String> ready = new HashSet<>();
-  private final Map<Promise, String> unchecked = new EnumMap<>(Promise.class);
+  private final Set<Long> unsentArrivals = new TreeSet<>();
+  private final Set<String> readyProcesses = new HashSet<>();
+  private final Map<Promise, String> uncheckedReasons = new EnumMap<>(Promise.class);
   private final Timeline timeline = new Timeline();
   private final Recovery recovery = new Recovery();
-  private List<String> unrecovered = List.of();
-  private long removableUntil = -1;
-  private String removableBecause = "";
-  private long confirmed;
+  private List<String> recoveryProblems = List.of();
+  private long removableUntilMillis = -1;
+  private String removableReason = "";
+  private long confirmedCount;
   private long backlog;
 
   /**
    * Starts with an empty ledger.
    *
-   * @param inbox whether effects are rows of a database, and not entries of the ledger
+   * @param usesInbox whether effects are rows of a database, and not entries of the ledger
    */
-  public Checker(Path ledger, Instant start, boolean inbox) {
+  public Checker(Path ledger, Instant start, boolean usesInbox) {
     this.ledger = ledger;
     this.reader = new LedgerReader(ledger);
-    this.start = start.toEpochMilli();
-    this.inbox = inbox;
+    this.startMillis = start.toEpochMilli();
+    this.usesInbox = usesInbox;
   }
 
   /** Reads the new entries of the ledger. */
-  public void follow() throws IOException {
-    reader.readNew(this::read);
+  public void readNewEntries() throws IOException {
+    reader.readNew(this::applyEntry);
   }
 
-  private void read(Entry entry) {
+  private void applyEntry(Entry entry) {
     long[] values = entry.values();
-    long at = Math.max(0, entry.millis() - start);
-    if (entry.kind() == Entry.Kind.INTENDED && !messages.accepts(values[0], values[1], at)) {
+    long at = Math.max(0, entry.millis() - startMillis);
+    if (entry.kind() == Entry.Kind.INTENDED && !messages.canAdd(values[0], values[1], at)) {
       reader.countDamaged();
       return;
     }
     switch (entry.kind()) {
       case READY -> {
-        ready.add(entry.process());
-        recovery.ready(entry.process());
+        readyProcesses.add(entry.process());
+        recovery.onReady(entry.process());
       }
       case INTENDED -> {
         messages.add(values[0], values[1], at);
-        recovery.intended(entry.process(), values[0], at);
+        recovery.onSendIntended(entry.process(), values[0], at);
       }
       case CONFIRMED -> {
-        confirm(values[0], at);
-        recovery.worked(entry.process(), values[0]);
+        onConfirmed(values[0], at);
+        recovery.onSendSucceeded(entry.process(), values[0]);
       }
       case REJECTED -> {
-        mark(values[0], Mark.REJECTED);
-        failed(entry.process(), values[0], at);
+        tryMark(values[0], Mark.REJECTED);
+        onSendFailed(entry.process(), values[0], at);
       }
       case ROLLED_BACK -> {
-        mark(values[0], Mark.REJECTED);
-        recovery.worked(entry.process(), values[0]);
+        tryMark(values[0], Mark.REJECTED);
+        recovery.onSendSucceeded(entry.process(), values[0]);
       }
-      case UNKNOWN -> failed(entry.process(), values[0], at);
-      case RECEIVED -> mark(values[0], Mark.ARRIVED);
-      case DAMAGED -> mark(values[0], Mark.DAMAGED);
-      case POISON -> finish(values[0], at);
+      case UNKNOWN -> onSendFailed(entry.process(), values[0], at);
+      case RECEIVED -> tryMark(values[0], Mark.ARRIVED);
+      case DAMAGED -> tryMark(values[0], Mark.DAMAGED);
+      case POISON -> onFinished(values[0], at);
       case HANDLED -> {
-        finish(values[0], at);
-        if (!inbox) {
-          effect(values[0]);
+        onFinished(values[0], at);
+        if (!usesInbox) {
+          recordEffect(values[0]);
         }
       }
       case GAP -> gaps.add(values[0], values[1], values[2], values[3]);
     }
-    timeline.backlog(at, backlog);
+    timeline.recordBacklog(at, backlog);
   }
 
-  private void confirm(long message, long at) {
-    if (mark(message, Mark.CONFIRMED)) {
-      confirmed++;
-      backlog += messages.has(message, Mark.FINISHED) ? 0 : 1;
-      timeline.confirmed(at);
+  private void onConfirmed(long message, long at) {
+    if (tryMark(message, Mark.CONFIRMED)) {
+      confirmedCount++;
+      backlog += messages.hasMark(message, Mark.FINISHED) ? 0 : 1;
+      timeline.recordConfirmed(at);
     }
   }
 
-  private void failed(String sender, long message, long at) {
-    timeline.failed(messages.sentAt(message), at);
-    recovery.failed(sender, messages.sentAt(message));
+  private void onSendFailed(String sender, long message, long at) {
+    timeline.recordFailedSend(messages.sentAtMillis(message), at);
+    recovery.onSendFailed(sender, messages.sentAtMillis(message));
   }
 
-  private void finish(long message, long at) {
-    if (mark(message, Mark.FINISHED)) {
-      backlog -= messages.has(message, Mark.CONFIRMED) ? 1 : 0;
-      timeline.handled(messages.sentAt(message), at);
+  private void onFinished(long message, long at) {
+    if (tryMark(message, Mark.FINISHED)) {
+      backlog -= messages.hasMark(message, Mark.CONFIRMED) ? 1 : 0;
+      timeline.recordHandled(messages.sentAtMillis(message), at);
     }
   }
 
-  private boolean mark(long message, Mark mark) {
-    if (messages.has(message, Mark.INTENDED)) {
-      return messages.mark(message, mark);
+  private boolean tryMark(long message, Mark mark) {
+    if (messages.hasMark(message, Mark.INTENDED)) {
+      return messages.tryMark(message, mark);
     }
-    if (strangers.size() < MAX_STRANGERS) {
-      strangers.add(message);
+    if (unsentArrivals.size() < MAX_UNSENT_ARRIVALS) {
+      unsentArrivals.add(message);
     }
     return false;
   }
@@ -140,34 +140,34 @@ public final class Checker {
   /**
    * Records the effect of a message. Effects must be passed in the order in which they happened.
    */
-  public void effect(long message) {
-    mark(message, Mark.ARRIVED);
-    int key = messages.key(message);
-    if (!mark(message, Mark.EFFECT)) {
-      mark(message, Mark.REPEATED);
-    } else if (message < latestOfKey[key]) {
-      mark(message, Mark.OVERTAKEN);
+  public void recordEffect(long message) {
+    tryMark(message, Mark.ARRIVED);
+    int key = messages.keyOf(message);
+    if (!tryMark(message, Mark.EFFECT)) {
+      tryMark(message, Mark.REPEATED);
+    } else if (message < latestEffectByKey[key]) {
+      tryMark(message, Mark.OVERTAKEN);
     } else {
-      latestOfKey[key] = message;
+      latestEffectByKey[key] = message;
     }
   }
 
   /** Records that a message was found in the dead-letter topic. */
-  public void dead(long message) {
-    mark(message, Mark.ARRIVED);
-    mark(message, Mark.DEAD);
+  public void recordDeadLetter(long message) {
+    tryMark(message, Mark.ARRIVED);
+    tryMark(message, Mark.DEAD);
   }
 
   /** Records that the group will still get a message. */
-  public void waits(long message) {
-    mark(message, Mark.ARRIVED);
-    mark(message, Mark.WAITS);
+  public void recordWaiting(long message) {
+    tryMark(message, Mark.ARRIVED);
+    tryMark(message, Mark.WAITS);
   }
 
   /** Records a message that the late group found, or that has not left the outbox. */
-  public void stored(long message) {
-    mark(message, Mark.ARRIVED);
-    mark(message, Mark.STORED);
+  public void recordStored(long message) {
+    tryMark(message, Mark.ARRIVED);
+    tryMark(message, Mark.STORED);
   }
 
   /**
@@ -176,49 +176,49 @@ public final class Checker {
    *
    * @param sentUntil it concerns the messages sent up to this many milliseconds after the start
    */
-  public void mayBeRemoved(long sentUntil, String because) {
-    removableUntil = sentUntil;
-    removableBecause = because;
+  public void recordRemovable(long sentUntil, String because) {
+    removableUntilMillis = sentUntil;
+    removableReason = because;
   }
 
   /** Notes that a process is started again; it works once it writes that it is ready. */
-  public void restarted(String process) {
-    recovery.restarted(process);
+  public void onRestarted(String process) {
+    recovery.onRestarted(process);
   }
 
   /** After judging: what did not work at the end of the run. */
-  public List<String> unrecovered() {
-    return unrecovered;
+  public List<String> recoveryProblems() {
+    return recoveryProblems;
   }
 
   /** After judging: how many gaps include a message that a member had received. */
   public long gapsWithReceivedMessages() {
-    return unchecked.containsKey(Promise.GAPS_REAL) ? 0 : gaps.withReceivedMessages();
+    return uncheckedReasons.containsKey(Promise.GAPS_REAL) ? 0 : gaps.countWithReceivedMessages();
   }
 
   /** Notes that evidence for these promises is missing. */
-  public void cannotCheck(String why, Promise... promises) {
+  public void recordMissingEvidence(String why, Promise... promises) {
     for (Promise promise : promises) {
-      unchecked.putIfAbsent(promise, why);
+      uncheckedReasons.putIfAbsent(promise, why);
     }
   }
 
   /** The promises that lack evidence, with the reasons. */
-  public Map<Promise, String> unchecked() {
-    return unchecked;
+  public Map<Promise, String> uncheckedReasons() {
+    return uncheckedReasons;
   }
 
   public boolean isReady(String process) {
-    return ready.contains(process);
+    return readyProcesses.contains(process);
   }
 
   /** A number above those of all messages so far. */
   public long nextNumber() {
-    return messages.end();
+    return messages.nextNumber();
   }
 
-  public long confirmed() {
-    return confirmed;
+  public long confirmedCount() {
+    return confirmedCount;
   }
 
   /** The confirmed messages that no handler has finished. */
@@ -233,135 +233,139 @@ public final class Checker {
   /** Passes on every contradiction, and counts the messages. */
   public Counts judge(Consumer<Contradiction> found) throws IOException {
     // A missing line could be the one that explains what looks wrong.
-    Consumer<Contradiction> proven = reader.damaged() == 0 ? found : ignored -> {};
-    if (reader.damaged() > 0) {
-      cannotCheck("Lines of the ledger are damaged: " + reader.damaged(), Promise.values());
+    Consumer<Contradiction> proven = reader.damagedLines() == 0 ? found : ignored -> {};
+    if (reader.damagedLines() > 0) {
+      recordMissingEvidence(
+          "Lines of the ledger are damaged: " + reader.damagedLines(), Promise.values());
     }
-    strangers.forEach(
+    unsentArrivals.forEach(
         message ->
             proven.accept(
                 new Contradiction(Promise.INTACT, message, "arrived, but was never sent")));
-    for (long message = 0; message < messages.end(); message++) {
-      judge(message, proven);
+    for (long message = 0; message < messages.nextNumber(); message++) {
+      judgeMessage(message, proven);
     }
-    Counts counts = counts();
-    judgeGaps(counts.missing() > 0 && !unchecked.containsKey(Promise.NOT_LOST), proven);
-    long removed = count(this::isAbsent) - count(this::isDropped);
+    Counts counts = computeCounts();
+    judgeGaps(counts.missing() > 0 && !uncheckedReasons.containsKey(Promise.NOT_LOST), proven);
+    long removed =
+        countMatching(this::isConfirmedButNotStored) - countMatching(this::isDroppedByBroker);
     if (removed > 0) {
-      cannotCheck(
+      recordMissingEvidence(
           "The late group did not find %s of the confirmed messages, but %s"
-              .formatted(removed, removableBecause),
+              .formatted(removed, removableReason),
           Promise.STORED);
     }
-    unrecovered = recovery.judge(counts.waiting(), timeline);
+    recoveryProblems = recovery.findProblems(counts.waiting(), timeline);
     if (counts.effects() == 0) {
-      cannotCheck("No message took effect", Promise.values());
+      recordMissingEvidence("No message took effect", Promise.values());
     }
     return counts;
   }
 
   private void judgeGaps(boolean lostForTheMembers, Consumer<Contradiction> found)
       throws IOException {
-    boolean anyLost = lostForTheMembers || count(this::isDropped) > 0;
+    boolean anyLost = lostForTheMembers || countMatching(this::isDroppedByBroker) > 0;
     long refuted =
-        gaps.refute(ledger, message -> messages.has(message, Mark.STORED), anyLost, found);
+        gaps.reportFalseGaps(
+            ledger, message -> messages.hasMark(message, Mark.STORED), anyLost, found);
     if (refuted < gaps.count() && !anyLost) {
-      cannotCheck(
+      recordMissingEvidence(
           "A gap was reported, but no confirmed message is known to be lost. The logs of the"
               + " members name it",
           Promise.GAPS_REAL);
     }
   }
 
-  private void judge(long message, Consumer<Contradiction> found) {
+  private void judgeMessage(long message, Consumer<Contradiction> found) {
     BiConsumer<Promise, String> broken =
         (promise, seen) ->
             found.accept(
                 new Contradiction(
-                    promise, message, "of key-" + messages.key(message) + " " + seen));
-    if (isOpen(message)
-        && (messages.has(message, Mark.WAITS) || unchecked.containsKey(Promise.NOT_LOST))) {
-      if (!messages.has(message, Mark.FINISHED)) {
-        timeline.unfinished(messages.sentAt(message));
+                    promise, message, "of key-" + messages.keyOf(message) + " " + seen));
+    if (isConfirmedButUnprocessed(message)
+        && (messages.hasMark(message, Mark.WAITS)
+            || uncheckedReasons.containsKey(Promise.NOT_LOST))) {
+      if (!messages.hasMark(message, Mark.FINISHED)) {
+        timeline.recordUnfinished(messages.sentAtMillis(message));
       }
-    } else if (isOpen(message)) {
+    } else if (isConfirmedButUnprocessed(message)) {
       broken.accept(
           Promise.NOT_LOST,
-          messages.has(message, Mark.ARRIVED)
+          messages.hasMark(message, Mark.ARRIVED)
               ? "was confirmed and reached a member, but has no effect and is stored nowhere"
               : "was confirmed, but reached no handler and is stored nowhere");
     }
-    if (messages.has(message, Mark.REJECTED) && messages.has(message, Mark.ARRIVED)) {
+    if (messages.hasMark(message, Mark.REJECTED) && messages.hasMark(message, Mark.ARRIVED)) {
       broken.accept(Promise.REJECTED_ABSENT, "was rejected, but arrived");
     }
     // A send that ended as UNKNOWN may still be stored after the next one of its key.
-    if (messages.has(message, Mark.CONFIRMED) && isOvertaken(message)) {
+    if (messages.hasMark(message, Mark.CONFIRMED) && isOvertaken(message)) {
       broken.accept(Promise.IN_ORDER, "was overtaken by a later message of its key");
     }
-    if (inbox && messages.has(message, Mark.REPEATED)) {
+    if (usesInbox && messages.hasMark(message, Mark.REPEATED)) {
       broken.accept(Promise.ONCE, "took effect more than once");
     }
-    if (messages.has(message, Mark.DAMAGED)) {
+    if (messages.hasMark(message, Mark.DAMAGED)) {
       broken.accept(Promise.INTACT, "arrived with another key or body");
     }
-    if (isDropped(message)) {
+    if (isDroppedByBroker(message)) {
       broken.accept(Promise.STORED, "was confirmed, but the late group did not find it");
     }
   }
 
-  private boolean isAbsent(long message) {
-    return messages.has(message, Mark.CONFIRMED) && !messages.has(message, Mark.STORED);
+  private boolean isConfirmedButNotStored(long message) {
+    return messages.hasMark(message, Mark.CONFIRMED) && !messages.hasMark(message, Mark.STORED);
   }
 
   /**
    * Whether a confirmed message is absent, although the late group has read everything and no limit
    * of the broker explains that.
    */
-  private boolean isDropped(long message) {
-    return isAbsent(message)
-        && !unchecked.containsKey(Promise.STORED)
-        && messages.sentAt(message) > removableUntil;
+  private boolean isDroppedByBroker(long message) {
+    return isConfirmedButNotStored(message)
+        && !uncheckedReasons.containsKey(Promise.STORED)
+        && messages.sentAtMillis(message) > removableUntilMillis;
   }
 
   private boolean isOvertaken(long message) {
-    return messages.has(message, Mark.OVERTAKEN)
+    return messages.hasMark(message, Mark.OVERTAKEN)
         || (isWaiting(message)
-            && !messages.has(message, Mark.FINISHED)
-            && message < latestOfKey[messages.key(message)]);
+            && !messages.hasMark(message, Mark.FINISHED)
+            && message < latestEffectByKey[messages.keyOf(message)]);
   }
 
-  private boolean isOpen(long message) {
-    return messages.has(message, Mark.CONFIRMED)
-        && !messages.has(message, Mark.EFFECT)
-        && !messages.has(message, Mark.DEAD);
+  private boolean isConfirmedButUnprocessed(long message) {
+    return messages.hasMark(message, Mark.CONFIRMED)
+        && !messages.hasMark(message, Mark.EFFECT)
+        && !messages.hasMark(message, Mark.DEAD);
   }
 
   private boolean isWaiting(long message) {
-    return isOpen(message) && messages.has(message, Mark.WAITS);
+    return isConfirmedButUnprocessed(message) && messages.hasMark(message, Mark.WAITS);
   }
 
-  private Counts counts() {
-    long sent = count(Mark.INTENDED);
-    long rejected = count(Mark.REJECTED);
-    long waiting = count(this::isWaiting);
+  private Counts computeCounts() {
+    long sent = countMarked(Mark.INTENDED);
+    long rejected = countMarked(Mark.REJECTED);
+    long waiting = countMatching(this::isWaiting);
     return new Counts(
         sent,
-        confirmed,
+        confirmedCount,
         rejected,
-        sent - confirmed - rejected,
-        count(Mark.EFFECT),
-        count(Mark.REPEATED),
-        count(Mark.DEAD),
+        sent - confirmedCount - rejected,
+        countMarked(Mark.EFFECT),
+        countMarked(Mark.REPEATED),
+        countMarked(Mark.DEAD),
         waiting,
-        count(this::isOpen) - waiting,
+        countMatching(this::isConfirmedButUnprocessed) - waiting,
         gaps.count());
   }
 
-  private long count(Mark mark) {
-    return count(message -> messages.has(message, mark));
+  private long countMarked(Mark mark) {
+    return countMatching(message -> messages.hasMark(message, mark));
   }
 
-  private long count(LongPredicate which) {
-    return LongStream.range(0, messages.end()).filter(which).count();
+  private long countMatching(LongPredicate which) {
+    return LongStream.range(0, messages.nextNumber()).filter(which).count();
   }
 }

@@ -12,9 +12,9 @@ import java.time.Duration;
  */
 public record Outage(long from, long to, long late, long failed, boolean recovered) {
   /** A message is late if it takes longer than this from its send to the end of its handler. */
-  public static final Duration LATE = Duration.ofSeconds(5);
+  public static final Duration LATE_THRESHOLD = Duration.ofSeconds(5);
 
-  Outage plus(Outage other) {
+  Outage mergeWith(Outage other) {
     return new Outage(
         Math.min(from, other.from),
         Math.max(to, other.to),

@@ -15,66 +15,67 @@ import java.util.TreeSet;
 final class Recovery {
   /** The last sends of one sender; times are milliseconds since the start. */
   private static final class Sends {
-    long last;
-    long lastAt;
-    long lastWorking = -1;
-    long lastFailedAt = Long.MIN_VALUE;
+    long lastMessage;
+    long lastSentAtMillis;
+    long lastSuccessfulMessage = -1;
+    long lastFailedSendMillis = Long.MIN_VALUE;
 
     /**
      * Whether the sender's sends still failed at the end. One good send does not show recovery,
      * since the failure may be that of another lane.
      */
-    boolean failAtTheEnd() {
-      return lastWorking < last || lastFailedAt >= lastAt - Timeline.JOINED_MILLIS;
+    boolean isFailingAtEnd() {
+      return lastSuccessfulMessage < lastMessage
+          || lastFailedSendMillis >= lastSentAtMillis - Timeline.OUTAGE_MERGE_MILLIS;
     }
   }
 
-  private final Map<String, Sends> senders = new TreeMap<>();
-  private final Set<String> restarting = new TreeSet<>();
+  private final Map<String, Sends> sendsBySender = new TreeMap<>();
+  private final Set<String> restartingProcesses = new TreeSet<>();
 
-  void intended(String sender, long message, long at) {
-    Sends sends = of(sender);
-    sends.last = message;
-    sends.lastAt = at;
+  void onSendIntended(String sender, long message, long at) {
+    Sends sends = sendsOf(sender);
+    sends.lastMessage = message;
+    sends.lastSentAtMillis = at;
   }
 
   /** Records a send that was confirmed, or rolled back as planned. */
-  void worked(String sender, long message) {
-    Sends sends = of(sender);
-    sends.lastWorking = Math.max(sends.lastWorking, message);
+  void onSendSucceeded(String sender, long message) {
+    Sends sends = sendsOf(sender);
+    sends.lastSuccessfulMessage = Math.max(sends.lastSuccessfulMessage, message);
   }
 
-  void failed(String sender, long sentAt) {
-    Sends sends = of(sender);
-    sends.lastFailedAt = Math.max(sends.lastFailedAt, sentAt);
+  void onSendFailed(String sender, long sentAt) {
+    Sends sends = sendsOf(sender);
+    sends.lastFailedSendMillis = Math.max(sends.lastFailedSendMillis, sentAt);
   }
 
-  private Sends of(String sender) {
-    return senders.computeIfAbsent(sender, unused -> new Sends());
+  private Sends sendsOf(String sender) {
+    return sendsBySender.computeIfAbsent(sender, unused -> new Sends());
   }
 
-  void restarted(String process) {
-    restarting.add(process);
+  void onRestarted(String process) {
+    restartingProcesses.add(process);
   }
 
-  void ready(String process) {
-    restarting.remove(process);
+  void onReady(String process) {
+    restartingProcesses.remove(process);
   }
 
   /** Returns what did not work at the end, and leaves the outage of a failing sender open. */
-  List<String> judge(long waiting, Timeline timeline) {
+  List<String> findProblems(long waiting, Timeline timeline) {
     List<String> seen = new ArrayList<>();
     if (waiting > 0) {
       seen.add("its backlog was still " + waiting);
     }
-    senders.forEach(
+    sendsBySender.forEach(
         (name, sends) -> {
-          if (sends.failAtTheEnd()) {
+          if (sends.isFailingAtEnd()) {
             seen.add("the last sends of " + name + " were not all confirmed");
-            timeline.failingSince(sends.lastAt);
+            timeline.recordFailingSince(sends.lastSentAtMillis);
           }
         });
-    restarting.forEach(name -> seen.add(name + " did not start again"));
+    restartingProcesses.forEach(name -> seen.add(name + " did not start again"));
     if (seen.isEmpty() && !timeline.outages().stream().allMatch(Outage::recovered)) {
       seen.add("the last outage did not end");
     }

@@ -29,25 +29,25 @@ final class ReportedGaps {
     boolean lostLater;
   }
 
-  private final Map<Long, Map<Range, Arrivals>> byChain = new HashMap<>();
+  private final Map<Long, Map<Range, Arrivals>> gapsByChain = new HashMap<>();
 
   void add(long chain, long lane, long from, long to) {
-    byChain
+    gapsByChain
         .computeIfAbsent(chain, unused -> new HashMap<>())
         .putIfAbsent(new Range(lane, from, to), new Arrivals());
   }
 
   long count() {
-    return all().size();
+    return allGaps().size();
   }
 
   /** How many gaps include a message that was lost after a member had received it. */
-  long withReceivedMessages() {
-    return all().stream().filter(gap -> gap.getValue().lostLater).count();
+  long countWithReceivedMessages() {
+    return allGaps().stream().filter(gap -> gap.getValue().lostLater).count();
   }
 
-  private List<Map.Entry<Range, Arrivals>> all() {
-    return byChain.values().stream().flatMap(gaps -> gaps.entrySet().stream()).toList();
+  private List<Map.Entry<Range, Arrivals>> allGaps() {
+    return gapsByChain.values().stream().flatMap(gaps -> gaps.entrySet().stream()).toList();
   }
 
   /**
@@ -57,28 +57,29 @@ final class ReportedGaps {
    * @param stored whether the broker still has a message
    * @param anyLost whether the run has lost a message, which a number that never arrived can be
    */
-  long refute(Path ledger, LongPredicate stored, boolean anyLost, Consumer<Contradiction> found)
+  long reportFalseGaps(
+      Path ledger, LongPredicate stored, boolean anyLost, Consumer<Contradiction> found)
       throws IOException {
-    if (!byChain.isEmpty()) {
+    if (!gapsByChain.isEmpty()) {
       new LedgerReader(ledger)
           .readNew(
               entry -> {
                 if (entry.kind() == Entry.Kind.RECEIVED) {
-                  received(entry.values()[0], entry.values()[1], entry.values()[2], stored);
+                  recordArrival(entry.values()[0], entry.values()[1], entry.values()[2], stored);
                 }
               });
     }
     List<Contradiction> refuted =
-        all().stream()
-            .filter(gap -> isFalse(gap.getKey(), gap.getValue(), anyLost))
-            .map(gap -> contradiction(gap.getKey(), gap.getValue()))
+        allGaps().stream()
+            .filter(gap -> isFalseGap(gap.getKey(), gap.getValue(), anyLost))
+            .map(gap -> toContradiction(gap.getKey(), gap.getValue()))
             .toList();
     refuted.forEach(found);
     return refuted.size();
   }
 
-  private void received(long message, long chain, long number, LongPredicate stored) {
-    byChain
+  private void recordArrival(long message, long chain, long number, LongPredicate stored) {
+    gapsByChain
         .getOrDefault(chain, Map.of())
         .forEach(
             (gap, arrivals) -> {
@@ -93,12 +94,12 @@ final class ReportedGaps {
             });
   }
 
-  private static boolean isFalse(Range gap, Arrivals arrivals, boolean anyLost) {
+  private static boolean isFalseGap(Range gap, Arrivals arrivals, boolean anyLost) {
     long needed = anyLost ? gap.to - gap.from + 1 : 1;
     return !arrivals.lostLater && arrivals.numbers.cardinality() >= needed;
   }
 
-  private static Contradiction contradiction(Range gap, Arrivals arrivals) {
+  private static Contradiction toContradiction(Range gap, Arrivals arrivals) {
     return new Contradiction(
         Promise.GAPS_REAL,
         arrivals.firstMessage,

@@ -15,19 +15,19 @@ public final class Timeline {
   private static final int MAX_STEPS = 600;
 
   /** Latencies are counted in buckets, each this much wider than the one before. */
-  private static final double GROWTH = 1.1;
+  private static final double BUCKET_GROWTH_FACTOR = 1.1;
 
-  private static final int CLASSES = 240;
+  private static final int LATENCY_BUCKETS = 240;
 
   /** Outages that are at most this far apart are one. */
-  static final long JOINED_MILLIS = 1_000;
+  static final long OUTAGE_MERGE_MILLIS = 1_000;
 
   private final TreeMap<Long, Outage> outages = new TreeMap<>();
   private List<Step> steps = new ArrayList<>();
   private long stepMillis = 1_000;
   private long backlog;
-  private long end;
-  private long lastHandled;
+  private long endMillis;
+  private long lastHandledMillis;
 
   /**
    * The values of one step. Latencies are rounded up by at most a tenth, and null if nothing was
@@ -42,101 +42,102 @@ public final class Timeline {
       long backlog) {}
 
   private static final class Step {
-    final long[] latencies = new long[CLASSES];
-    long confirmed;
-    long handled;
-    long backlog;
+    final long[] latencyHistogram = new long[LATENCY_BUCKETS];
+    long confirmedCount;
+    long handledCount;
+    long maxBacklog;
 
     void add(Step other) {
-      Arrays.setAll(latencies, at -> latencies[at] + other.latencies[at]);
-      confirmed += other.confirmed;
-      handled += other.handled;
-      backlog = Math.max(backlog, other.backlog);
+      Arrays.setAll(latencyHistogram, at -> latencyHistogram[at] + other.latencyHistogram[at]);
+      confirmedCount += other.confirmedCount;
+      handledCount += other.handledCount;
+      maxBacklog = Math.max(maxBacklog, other.maxBacklog);
     }
 
-    @Nullable Long percentile(double share) {
+    @Nullable Long latencyPercentileMillis(double share) {
       long seen = 0;
-      for (int at = 0; at < CLASSES && handled > 0; at++) {
-        seen += latencies[at];
-        if (seen >= share * handled) {
-          return (long) Math.pow(GROWTH, at);
+      for (int at = 0; at < LATENCY_BUCKETS && handledCount > 0; at++) {
+        seen += latencyHistogram[at];
+        if (seen >= share * handledCount) {
+          return (long) Math.pow(BUCKET_GROWTH_FACTOR, at);
         }
       }
       return null;
     }
   }
 
-  void confirmed(long at) {
-    step(at).confirmed++;
+  void recordConfirmed(long at) {
+    stepAt(at).confirmedCount++;
   }
 
-  void handled(long sentAt, long at) {
-    Step step = step(at);
-    step.handled++;
-    lastHandled = Math.max(lastHandled, at);
-    double size = Math.ceil(Math.log((double) Math.max(1, at - sentAt)) / Math.log(GROWTH));
-    step.latencies[Math.min(CLASSES - 1, (int) size)]++;
-    if (at - sentAt > Outage.LATE.toMillis()) {
-      add(new Outage(sentAt, at, 1, 0, true));
+  void recordHandled(long sentAt, long at) {
+    Step step = stepAt(at);
+    step.handledCount++;
+    lastHandledMillis = Math.max(lastHandledMillis, at);
+    double size =
+        Math.ceil(Math.log((double) Math.max(1, at - sentAt)) / Math.log(BUCKET_GROWTH_FACTOR));
+    step.latencyHistogram[Math.min(LATENCY_BUCKETS - 1, (int) size)]++;
+    if (at - sentAt > Outage.LATE_THRESHOLD.toMillis()) {
+      addOutage(new Outage(sentAt, at, 1, 0, true));
     }
   }
 
-  void failed(long sentAt, long at) {
-    add(new Outage(Math.min(sentAt, at), at, 0, 1, true));
+  void recordFailedSend(long sentAt, long at) {
+    addOutage(new Outage(Math.min(sentAt, at), at, 0, 1, true));
   }
 
   /** Records a message that was still not handled at the end of the run. */
-  void unfinished(long sentAt) {
-    if (end - sentAt > Outage.LATE.toMillis()) {
-      add(new Outage(sentAt, end, 1, 0, false));
+  void recordUnfinished(long sentAt) {
+    if (endMillis - sentAt > Outage.LATE_THRESHOLD.toMillis()) {
+      addOutage(new Outage(sentAt, endMillis, 1, 0, false));
     }
   }
 
   /** Records that a sender's sends failed from this time until the end of the run. */
-  void failingSince(long sentAt) {
-    add(new Outage(sentAt, end, 0, 0, false));
+  void recordFailingSince(long sentAt) {
+    addOutage(new Outage(sentAt, endMillis, 0, 0, false));
   }
 
-  void backlog(long at, long messages) {
-    Step step = step(at);
-    step.backlog = Math.max(step.backlog, messages);
+  void recordBacklog(long at, long messages) {
+    Step step = stepAt(at);
+    step.maxBacklog = Math.max(step.maxBacklog, messages);
     backlog = messages;
   }
 
   /** Extends the timeline to a moment, also if nothing has happened. */
-  public void reach(long at) {
-    backlog(at, backlog);
+  public void extendTo(long at) {
+    recordBacklog(at, backlog);
   }
 
-  public long end() {
-    return end;
+  public long endMillis() {
+    return endMillis;
   }
 
-  private void add(Outage outage) {
+  private void addOutage(Outage outage) {
     Outage joined = outage;
-    var near = outages.floorEntry(joined.to() + JOINED_MILLIS);
-    while (near != null && near.getValue().to() + JOINED_MILLIS >= joined.from()) {
-      joined = joined.plus(near.getValue());
+    var near = outages.floorEntry(joined.to() + OUTAGE_MERGE_MILLIS);
+    while (near != null && near.getValue().to() + OUTAGE_MERGE_MILLIS >= joined.from()) {
+      joined = joined.mergeWith(near.getValue());
       outages.remove(near.getKey());
-      near = outages.floorEntry(joined.to() + JOINED_MILLIS);
+      near = outages.floorEntry(joined.to() + OUTAGE_MERGE_MILLIS);
     }
     outages.put(joined.from(), joined);
   }
 
-  private Step step(long at) {
-    end = Math.max(end, at);
+  private Step stepAt(long at) {
+    endMillis = Math.max(endMillis, at);
     while (at / stepMillis >= MAX_STEPS) {
-      doubleSteps();
+      doubleStepLength();
     }
     while (steps.size() <= at / stepMillis) {
       Step next = new Step();
-      next.backlog = backlog;
+      next.maxBacklog = backlog;
       steps.add(next);
     }
     return steps.get((int) (at / stepMillis));
   }
 
-  private void doubleSteps() {
+  private void doubleStepLength() {
     List<Step> longer = new ArrayList<>();
     for (int at = 0; at < steps.size(); at++) {
       if (at % 2 == 0) {
@@ -153,7 +154,7 @@ public final class Timeline {
     return outages.values().stream()
         .map(
             one ->
-                one.to() <= lastHandled
+                one.to() <= lastHandledMillis
                     ? one
                     : new Outage(one.from(), one.to(), one.late(), one.failed(), false))
         .toList();
@@ -166,11 +167,11 @@ public final class Timeline {
       samples.add(
           new Sample(
               samples.size() * stepMillis / 1000,
-              step.confirmed / seconds,
-              step.handled / seconds,
-              step.percentile(0.5),
-              step.percentile(0.99),
-              step.backlog));
+              step.confirmedCount / seconds,
+              step.handledCount / seconds,
+              step.latencyPercentileMillis(0.5),
+              step.latencyPercentileMillis(0.99),
+              step.maxBacklog));
     }
     return samples;
   }

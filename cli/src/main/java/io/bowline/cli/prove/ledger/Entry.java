@@ -37,16 +37,16 @@ public record Entry(long millis, String process, Kind kind, long... values) {
     /** A gap was reported. The values are its chain, lane, first number and last number. */
     GAP(4);
 
-    private final int values;
+    private final int valueCount;
 
-    Kind(int values) {
-      this.values = values;
+    Kind(int valueCount) {
+      this.valueCount = valueCount;
     }
   }
 
   public Entry {
-    if (values.length != kind.values) {
-      throw new IllegalArgumentException(kind + " has " + kind.values + " values");
+    if (values.length != kind.valueCount) {
+      throw new IllegalArgumentException(kind + " has " + kind.valueCount + " values");
     }
   }
 

@@ -11,11 +11,11 @@ import java.util.function.Consumer;
 /** Reads the complete lines of a file to which others append. Confined to one thread. */
 public final class GrowingFile {
   /** Longer lines are cut to this many bytes. */
-  private static final int MAX_LINE = 500;
+  private static final int MAX_LINE_BYTES = 500;
 
   private final Path path;
-  private final byte[] line = new byte[MAX_LINE];
-  private int length;
+  private final byte[] lineBuffer = new byte[MAX_LINE_BYTES];
+  private int lineLength;
   private long position;
 
   public GrowingFile(Path path) {
@@ -31,10 +31,10 @@ public final class GrowingFile {
         position += read;
         for (int at = 0; at < read; at++) {
           if (block[at] == '\n') {
-            lines.accept(new String(line, 0, length, UTF_8));
-            length = 0;
-          } else if (length < MAX_LINE) {
-            line[length++] = block[at];
+            lines.accept(new String(lineBuffer, 0, lineLength, UTF_8));
+            lineLength = 0;
+          } else if (lineLength < MAX_LINE_BYTES) {
+            lineBuffer[lineLength++] = block[at];
           }
         }
       }

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 /** Follows the ledger while it is written. Confined to one thread. */
 public final class LedgerReader {
   private final GrowingFile file;
-  private long damaged;
+  private long damagedLines;
 
   public LedgerReader(Path ledger) {
     file = new GrowingFile(ledger);
@@ -17,25 +17,25 @@ public final class LedgerReader {
 
   /** Passes on the entries that were added since the last call. */
   public void readNew(Consumer<Entry> entries) throws IOException {
-    file.readNew(line -> parsed(line).ifPresent(entries));
+    file.readNew(line -> parseOrCountDamaged(line).ifPresent(entries));
   }
 
-  private Optional<Entry> parsed(String line) {
+  private Optional<Entry> parseOrCountDamaged(String line) {
     try {
       return Optional.of(Entry.parse(line));
     } catch (IllegalArgumentException unreadable) {
-      damaged++;
+      damagedLines++;
       return Optional.empty();
     }
   }
 
   /** Counts a line whose values are impossible. */
   public void countDamaged() {
-    damaged++;
+    damagedLines++;
   }
 
   /** How many lines could not be read. */
-  public long damaged() {
-    return damaged;
+  public long damagedLines() {
+    return damagedLines;
   }
 }

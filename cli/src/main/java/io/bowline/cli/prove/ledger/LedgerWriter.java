@@ -14,7 +14,7 @@ import java.util.function.IntConsumer;
  */
 public final class LedgerWriter implements AutoCloseable {
   /** The exit status of a process that could not write an entry. */
-  public static final int UNWRITABLE = 74;
+  public static final int UNWRITABLE_EXIT_STATUS = 74;
 
   /**
    * The ledger is written by a stream and not a channel, since the interrupt of one handler would
@@ -39,7 +39,7 @@ public final class LedgerWriter implements AutoCloseable {
       file.write(
           (new Entry(System.currentTimeMillis(), process, kind, values) + "\n").getBytes(US_ASCII));
     } catch (IOException full) {
-      halt.accept(UNWRITABLE);
+      halt.accept(UNWRITABLE_EXIT_STATUS);
     }
   }
 

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Confined to one thread.
  */
 public final class Report {
-  private static final int NAMED_PER_PROMISE = 100;
-  private static final int PRINTED_PER_PROMISE = 5;
+  private static final int MAX_NAMED_PER_PROMISE = 100;
+  private static final int MAX_PRINTED_PER_PROMISE = 5;
   private static final int MAX_EVENTS = 1_000;
 
   enum Verdict {
@@ -65,16 +65,16 @@ public final class Report {
 
   private final Secrets secrets;
   private final Instant start = Instant.now();
-  private final boolean inbox;
-  private final List<Unchecked> unread = new ArrayList<>();
+  private final boolean usesInbox;
+  private final List<Unchecked> unreadableSettings = new ArrayList<>();
   private final List<Unchecked> uncheckedPromises = new ArrayList<>();
   private long gapsWithReceivedMessages;
   final Map<String, @Nullable Object> settings;
   final Map<String, String> versions = new TreeMap<>();
-  final Set<String> incomplete = new LinkedHashSet<>();
-  final List<String> leftBehind = new ArrayList<>();
+  final Set<String> incompleteReasons = new LinkedHashSet<>();
+  final List<String> cleanupFailures = new ArrayList<>();
   final List<Event> events = new ArrayList<>();
-  final List<Audited> audit = new ArrayList<>();
+  final List<Audited> auditFindings = new ArrayList<>();
   final List<Check> checks = new ArrayList<>();
   Counts counts = new Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
   Timeline timeline = new Timeline();
@@ -82,9 +82,12 @@ public final class Report {
   String broker;
 
   public Report(
-      Secrets secrets, Map<String, @Nullable Object> settings, String kindOfBroker, boolean inbox) {
+      Secrets secrets,
+      Map<String, @Nullable Object> settings,
+      String kindOfBroker,
+      boolean usesInbox) {
     this.secrets = secrets;
-    this.inbox = inbox;
+    this.usesInbox = usesInbox;
     this.broker = kindOfBroker;
     this.settings = new LinkedHashMap<>(settings);
     this.settings.put("stores", "none");
@@ -96,7 +99,7 @@ public final class Report {
   }
 
   /** Names the kinds of store that the run uses. */
-  public void stores(String kinds) {
+  public void setStoreKinds(String kinds) {
     settings.put("stores", kinds);
   }
 
@@ -109,7 +112,7 @@ public final class Report {
   }
 
   /** A time since the start, as {@code 1:05} or {@code 2:01:05}. */
-  public static String clock(long millis) {
+  public static String formatElapsed(long millis) {
     Duration time = Duration.ofMillis(millis);
     return String.format(
             Locale.ROOT, "%d:%02d:%02d", time.toHours(), time.toMinutesPart(), time.toSecondsPart())
@@ -117,47 +120,47 @@ public final class Report {
   }
 
   /** Notes why the run cannot be clean. */
-  public void incomplete(String why) {
-    incomplete.add(secrets.hiddenIn(why));
+  public void markIncomplete(String why) {
+    incompleteReasons.add(secrets.hideIn(why));
   }
 
   /** Notes something that could not be read, and on which no promise depends. */
-  public void notChecked(String what, String why) {
-    unread.add(new Unchecked(what, secrets.hiddenIn(why)));
+  public void addUnchecked(String what, String why) {
+    unreadableSettings.add(new Unchecked(what, secrets.hideIn(why)));
   }
 
-  public void leftBehind(String what) {
-    leftBehind.add(secrets.hiddenIn(what));
+  public void addCleanupFailure(String what) {
+    cleanupFailures.add(secrets.hideIn(what));
   }
 
-  public void version(String of, String version) {
+  public void addVersion(String of, String version) {
     versions.put(of, version);
   }
 
-  public void event(String text) {
+  public void addEvent(String text) {
     if (events.size() <= MAX_EVENTS) {
       events.add(
           new Event(
               elapsed().toMillis(),
-              events.size() == MAX_EVENTS ? "Later events are left out" : secrets.hiddenIn(text)));
+              events.size() == MAX_EVENTS ? "Later events are left out" : secrets.hideIn(text)));
     }
   }
 
-  public void audit(AuditReport found) {
-    broker = secrets.hiddenIn(found.broker());
-    audit.clear();
+  public void setAudit(AuditReport found) {
+    broker = secrets.hideIn(found.broker());
+    auditFindings.clear();
     found.topics().stream()
         .flatMap(topic -> topic.findings().stream())
         .forEach(
             one ->
-                audit.add(
+                auditFindings.add(
                     new Audited(
                         one.check().name(),
                         one.check().severity(),
                         one.status(),
-                        secrets.hiddenIn(one.read()),
-                        secrets.hiddenIn(one.meaning()),
-                        secrets.hiddenIn(one.remedy()))));
+                        secrets.hideIn(one.read()),
+                        secrets.hideIn(one.meaning()),
+                        secrets.hideIn(one.remedy()))));
   }
 
   /** Takes the checker's judgement, and passes on every contradiction as a sentence. */
@@ -169,25 +172,25 @@ public final class Report {
             one -> {
               String sentence = "Message " + one.message() + " " + one.seen();
               all.accept(sentence);
-              if (broken.merge(one.promise(), 1L, Long::sum) <= NAMED_PER_PROMISE) {
+              if (broken.merge(one.promise(), 1L, Long::sum) <= MAX_NAMED_PER_PROMISE) {
                 named.computeIfAbsent(one.promise(), unused -> new ArrayList<>()).add(sentence);
               }
             });
     timeline = checker.timeline();
     gapsWithReceivedMessages = checker.gapsWithReceivedMessages();
-    recovered = checker.unrecovered().isEmpty();
+    recovered = checker.recoveryProblems().isEmpty();
     if (!recovered) {
-      incomplete(
+      markIncomplete(
           "The service had not recovered when the run ended: %s. The logs of its processes say why. End each failure earlier, or raise --duration or --patience"
-              .formatted(String.join("; ", checker.unrecovered())));
+              .formatted(String.join("; ", checker.recoveryProblems())));
     }
-    checker.unchecked().values().forEach(this::incomplete);
+    checker.uncheckedReasons().values().forEach(this::markIncomplete);
     for (Promise promise : Promise.values()) {
-      String why = checker.unchecked().get(promise);
+      String why = checker.uncheckedReasons().get(promise);
       State unbroken = why == null ? State.KEPT : State.UNCHECKED;
-      if (inbox || promise != Promise.ONCE) {
+      if (usesInbox || promise != Promise.ONCE) {
         if (why != null) {
-          uncheckedPromises.add(new Unchecked(promise.text(), secrets.hiddenIn(why)));
+          uncheckedPromises.add(new Unchecked(promise.text(), secrets.hideIn(why)));
         }
         checks.add(
             new Check(
@@ -204,7 +207,7 @@ public final class Report {
     if (checks.stream().anyMatch(check -> check.state == State.BROKEN)) {
       return Verdict.BROKEN;
     }
-    return incomplete.isEmpty() ? Verdict.CLEAN : Verdict.INCONCLUSIVE;
+    return incompleteReasons.isEmpty() ? Verdict.CLEAN : Verdict.INCONCLUSIVE;
   }
 
   public int exitStatus() {
@@ -230,7 +233,7 @@ public final class Report {
           "%s of the reported gaps may include handled messages, since the broker lost messages that a member had received"
               .formatted(gapsWithReceivedMessages));
     }
-    critical(Finding.Status.FAIL)
+    criticalFindings(Finding.Status.FAIL)
         .forEach(
             one ->
                 remarks.add(
@@ -239,18 +242,18 @@ public final class Report {
     return remarks;
   }
 
-  private Stream<Audited> critical(Finding.Status status) {
-    return audit.stream()
+  private Stream<Audited> criticalFindings(Finding.Status status) {
+    return auditFindings.stream()
         .filter(one -> one.severity == Finding.Severity.CRITICAL && one.status == status);
   }
 
-  /** What was not checked besides the promises, whose reasons are in {@link #incomplete}. */
+  /** What was not checked besides the promises, whose reasons are in {@link #incompleteReasons}. */
   List<Unchecked> uncheckedSettings() {
     Map<String, List<String>> byCause = new LinkedHashMap<>();
-    critical(Finding.Status.UNVERIFIABLE)
+    criticalFindings(Finding.Status.UNVERIFIABLE)
         .forEach(
             one -> byCause.computeIfAbsent(one.read, unused -> new ArrayList<>()).add(one.check));
-    List<Unchecked> all = new ArrayList<>(unread);
+    List<Unchecked> all = new ArrayList<>(unreadableSettings);
     byCause.forEach(
         (why, names) -> all.add(new Unchecked("the audit's " + String.join(", ", names), why)));
     return all;
@@ -271,7 +274,7 @@ public final class Report {
   }
 
   /** The report as JSON. */
-  public Map<String, @Nullable Object> fields() {
+  public Map<String, @Nullable Object> toJson() {
     return Output.fields(
         "verdict",
         verdict().name(),
@@ -282,11 +285,11 @@ public final class Report {
         "checks",
         checks,
         "incomplete",
-        incomplete,
+        incompleteReasons,
         "unchecked",
         Stream.concat(uncheckedPromises.stream(), uncheckedSettings().stream()).toList(),
         "leftBehind",
-        leftBehind,
+        cleanupFailures,
         "counts",
         counts,
         "outages",
@@ -298,32 +301,32 @@ public final class Report {
         "versions",
         versions,
         "audit",
-        audit,
+        auditFindings,
         "samples",
         timeline.samples());
   }
 
   /** The report as one HTML page that loads nothing. */
-  public String page() {
-    return ReportPage.of(this);
+  public String toHtml() {
+    return ReportPage.render(this);
   }
 
   public void print(Output output) {
     for (Check check : checks) {
       output.print("  %-9s  %s".formatted(check.state, check.text));
       check.first.stream()
-          .limit(PRINTED_PER_PROMISE)
+          .limit(MAX_PRINTED_PER_PROMISE)
           .forEach(line -> output.print("             " + line));
-      if (check.contradictions > PRINTED_PER_PROMISE) {
+      if (check.contradictions > MAX_PRINTED_PER_PROMISE) {
         output.print(
             "             and %s more in contradictions.txt"
-                .formatted(check.contradictions - PRINTED_PER_PROMISE));
+                .formatted(check.contradictions - MAX_PRINTED_PER_PROMISE));
       }
     }
     remarks().forEach(output::print);
-    incomplete.forEach(output::print);
-    output.notChecked(uncheckedSettings());
-    leftBehind.forEach(output::print);
+    incompleteReasons.forEach(output::print);
+    output.printUnchecked(uncheckedSettings());
+    cleanupFailures.forEach(output::print);
     Output.Colour colour =
         switch (verdict()) {
           case CLEAN -> Output.Colour.GREEN;

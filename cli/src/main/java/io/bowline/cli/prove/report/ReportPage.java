@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 final class ReportPage {
   private ReportPage() {}
 
-  static String of(Report report) {
+  static String render(Report report) {
     Counts counts = report.counts;
     List<Outage> outages = report.timeline.outages();
     return new Templates()
@@ -45,19 +45,19 @@ final class ReportPage {
                     },
                 "broker", report.broker,
                 "start", report.start().truncatedTo(ChronoUnit.SECONDS),
-                "length", Report.clock(report.timeline.end()),
+                "length", Report.formatElapsed(report.timeline.endMillis()),
                 "notices",
                     Stream.of(
-                            report.incomplete,
+                            report.incompleteReasons,
                             report.uncheckedSettings().stream()
                                 .map(one -> "Not checked: " + one)
                                 .toList(),
-                            report.leftBehind,
+                            report.cleanupFailures,
                             report.remarks())
                         .flatMap(Collection::stream)
                         .toList(),
                 "tiles",
-                    pairs(
+                    toNameValuePairs(
                         fields(
                             "Confirmed",
                             counts.confirmed(),
@@ -71,16 +71,21 @@ final class ReportPage {
                             counts.waiting(),
                             "Not found",
                             counts.missing())),
-                "checks", report.checks.stream().map(ReportPage::check).toList(),
-                "charts", new TimeCharts(report.timeline, report.events).all(),
-                "late", Outage.LATE.toSeconds(),
+                "checks", report.checks.stream().map(ReportPage::checkModel).toList(),
+                "charts", new TimeCharts(report.timeline, report.events).chartModels(),
+                "late", Outage.LATE_THRESHOLD.toSeconds(),
                 "hasOutages", !outages.isEmpty(),
-                "outages", outages.stream().map(outage -> outage(outage, report.events)).toList(),
+                "outages",
+                    outages.stream().map(outage -> outageModel(outage, report.events)).toList(),
                 "events",
                     report.events.stream()
                         .map(
                             event ->
-                                fields("name", Report.clock(event.at()), "value", event.text()))
+                                fields(
+                                    "name",
+                                    Report.formatElapsed(event.at()),
+                                    "value",
+                                    event.text()))
                         .toList(),
                 "lists",
                     List.of(
@@ -88,7 +93,7 @@ final class ReportPage {
                             "title",
                             "Counts",
                             "pairs",
-                            pairs(
+                            toNameValuePairs(
                                 fields(
                                     "sent",
                                     counts.sent(),
@@ -102,16 +107,16 @@ final class ReportPage {
                                     counts.repeated(),
                                     "reported gaps",
                                     counts.gaps()))),
-                        fields("title", "Settings", "pairs", pairs(report.settings)),
-                        fields("title", "Versions", "pairs", pairs(report.versions))),
+                        fields("title", "Settings", "pairs", toNameValuePairs(report.settings)),
+                        fields("title", "Versions", "pairs", toNameValuePairs(report.versions))),
                 "audit",
-                    report.audit.stream()
+                    report.auditFindings.stream()
                         .sorted(Comparator.comparing(one -> one.status() == Finding.Status.PASS))
-                        .map(ReportPage::finding)
+                        .map(ReportPage::findingModel)
                         .toList()));
   }
 
-  private static Map<String, ?> check(Report.Check check) {
+  private static Map<String, ?> checkModel(Report.Check check) {
     long more = check.contradictions() - check.first().size();
     return fields(
         "text",
@@ -126,35 +131,35 @@ final class ReportPage {
         },
         "named",
         String.join("\n", check.first())
-            + (more == 0 ? "" : "\nand " + number(more) + " more in contradictions.txt"));
+            + (more == 0 ? "" : "\nand " + formatNumber(more) + " more in contradictions.txt"));
   }
 
-  private static Map<String, ?> outage(Outage outage, List<Report.Event> events) {
+  private static Map<String, ?> outageModel(Outage outage, List<Report.Event> events) {
     List<Report.Event> during =
         events.stream()
             .filter(
                 event ->
-                    event.at() >= outage.from() - Outage.LATE.toMillis()
+                    event.at() >= outage.from() - Outage.LATE_THRESHOLD.toMillis()
                         && event.at() <= outage.to())
             .toList();
     return fields(
         "from",
-        Report.clock(outage.from()),
+        Report.formatElapsed(outage.from()),
         "recovery",
         outage.recovered()
             ? String.format(Locale.ROOT, "%,.1f s", (outage.to() - outage.from()) / 1000.0)
             : "not recovered",
         "late",
-        number(outage.late()),
+        formatNumber(outage.late()),
         "failed",
-        number(outage.failed()),
+        formatNumber(outage.failed()),
         "during",
         during.stream()
-            .map(event -> Report.clock(event.at()) + " " + event.text())
+            .map(event -> Report.formatElapsed(event.at()) + " " + event.text())
             .collect(Collectors.joining("\n")));
   }
 
-  private static Map<String, ?> finding(Report.Audited one) {
+  private static Map<String, ?> findingModel(Report.Audited one) {
     return fields(
         "check",
         one.check(),
@@ -176,7 +181,7 @@ final class ReportPage {
         one.remedy());
   }
 
-  private static List<?> pairs(Map<String, ?> values) {
+  private static List<?> toNameValuePairs(Map<String, ?> values) {
     return values.entrySet().stream()
         .map(
             one ->
@@ -185,12 +190,12 @@ final class ReportPage {
                     one.getKey(),
                     "value",
                     one.getValue() instanceof Number count
-                        ? number(count.longValue())
+                        ? formatNumber(count.longValue())
                         : one.getValue()))
         .toList();
   }
 
-  private static String number(long value) {
+  private static String formatNumber(long value) {
     return String.format(Locale.ROOT, "%,d", value);
   }
 }

@@ -34,30 +34,30 @@ final class TimeCharts {
     this.events = events;
   }
 
-  List<Map<String, ?>> all() {
+  List<Map<String, ?>> chartModels() {
     return samples.isEmpty()
         ? List.of()
         : List.of(
-            chart(
+            chartModel(
                 "Throughput",
                 "messages per second",
                 false,
                 new Series("confirmed", "second", Sample::confirmedPerSecond),
                 new Series("handled", "first", Sample::handledPerSecond)),
-            chart(
+            chartModel(
                 "Latency",
                 "milliseconds from send to effect, logarithmic",
                 true,
                 new Series("99th percentile", "second", Sample::p99Millis),
                 new Series("median", "first", Sample::medianMillis)),
-            chart(
+            chartModel(
                 "Backlog",
                 "messages",
                 false,
                 new Series("confirmed and not handled", "first", Sample::backlog)));
   }
 
-  private Map<String, ?> chart(String title, String unit, boolean logarithmic, Series... all) {
+  private Map<String, ?> chartModel(String title, String unit, boolean logarithmic, Series... all) {
     double most =
         Stream.of(all)
             .flatMap(series -> samples.stream().map(series.value))
@@ -67,7 +67,7 @@ final class TimeCharts {
     double top =
         logarithmic
             ? Math.pow(100, Math.ceil(Math.log10(most) / 2))
-            : (double) Chart.rounded((long) Math.ceil(most));
+            : (double) Chart.roundUpAxisMaximum((long) Math.ceil(most));
     DoubleUnaryOperator share =
         value -> logarithmic ? Math.log(value) / Math.log(top) : value / top;
     return fields(
@@ -81,31 +81,34 @@ final class TimeCharts {
             .toList(),
         "times",
         IntStream.rangeClosed(0, 4)
-            .mapToObj(quarter -> Report.clock(timeline.end() * quarter / 4))
+            .mapToObj(quarter -> Report.formatElapsed(timeline.endMillis() * quarter / 4))
             .toList(),
         "bands",
         timeline.outages().stream()
             .map(
                 outage ->
                     "M"
-                        + x(outage.from())
+                        + xCoordinate(outage.from())
                         + " 0H"
-                        + x(outage.to())
+                        + xCoordinate(outage.to())
                         + "V100H"
-                        + x(outage.from())
+                        + xCoordinate(outage.from())
                         + "Z")
             .collect(Collectors.joining()),
         "ticks",
-        events.stream().map(event -> "M" + x(event.at()) + " 100v5").collect(Collectors.joining()),
+        events.stream()
+            .map(event -> "M" + xCoordinate(event.at()) + " 100v5")
+            .collect(Collectors.joining()),
         "series",
         Stream.of(all)
             .map(
                 series ->
-                    fields("name", series.name, "style", series.style, "path", path(series, share)))
+                    fields(
+                        "name", series.name, "style", series.style, "path", svgPath(series, share)))
             .toList());
   }
 
-  private String path(Series series, DoubleUnaryOperator share) {
+  private String svgPath(Series series, DoubleUnaryOperator share) {
     StringBuilder path = new StringBuilder();
     boolean open = false;
     for (Sample sample : samples) {
@@ -115,7 +118,7 @@ final class TimeCharts {
             String.format(
                 Locale.ROOT,
                 "%s %.1f",
-                x(sample.second() * 1000),
+                xCoordinate(sample.second() * 1000),
                 HEIGHT * (1 - share.applyAsDouble(value.doubleValue())));
         path.append(open ? "L" + point : "M" + point + "h0");
       }
@@ -124,8 +127,8 @@ final class TimeCharts {
     return path.toString();
   }
 
-  private String x(long millis) {
+  private String xCoordinate(long millis) {
     return String.format(
-        Locale.ROOT, "%.1f", Math.min(WIDTH, WIDTH * millis / Math.max(1, timeline.end())));
+        Locale.ROOT, "%.1f", Math.min(WIDTH, WIDTH * millis / Math.max(1, timeline.endMillis())));
   }
 }

@@ -47,11 +47,11 @@ public final class Member {
             .retry(RETRY)
             .fatal(Poison.class)
             .deadLetters(workload.deadLetters())
-            .onGap(this::reported)
-            .intercept(this::record);
+            .onGap(this::recordGap)
+            .intercept(this::recordInvocation);
     if (stores.isEmpty()) {
       runUntilStopped(
-          start(builder, message -> failIfPlanned(List.of(message)), this::failIfPlanned));
+          startConsumer(builder, message -> failIfPlanned(List.of(message)), this::failIfPlanned));
       return;
     }
     stores
@@ -60,10 +60,11 @@ public final class Member {
             builder,
             workload.group(),
             this::failIfPlanned,
-            (single, batch) -> runUntilStopped(start(builder, single, batch)));
+            (single, batch) -> runUntilStopped(startConsumer(builder, single, batch)));
   }
 
-  private ReliableConsumer start(ConsumerBuilder builder, Handler single, BatchHandler batch) {
+  private ReliableConsumer startConsumer(
+      ConsumerBuilder builder, Handler single, BatchHandler batch) {
     return workload.batch() == 1
         ? builder.start(single)
         : builder.startBatchesAcrossKeys(workload.batch(), batch);
@@ -72,24 +73,25 @@ public final class Member {
   private void runUntilStopped(ReliableConsumer consumer) {
     try (consumer) {
       ledger.write(Kind.READY);
-      stop.isAsked(Duration.ofNanos(Long.MAX_VALUE));
+      stop.awaitRequest(Duration.ofNanos(Long.MAX_VALUE));
     }
   }
 
-  private void record(HandlerInterceptor.Invocation call) throws Exception {
-    call.messages().forEach(this::received);
+  private void recordInvocation(HandlerInterceptor.Invocation call) throws Exception {
+    call.messages().forEach(this::recordReceived);
     call.proceed();
-    call.messages().forEach(message -> ledger.write(Kind.HANDLED, number(message)));
+    call.messages().forEach(message -> ledger.write(Kind.HANDLED, messageNumber(message)));
   }
 
-  private void received(Received message) {
-    long number = number(message);
+  private void recordReceived(Received message) {
+    long number = messageNumber(message);
     Optional<Stamp> stamp = message.stamp();
     Optional<LaneNumber> lane = stamp.flatMap(Stamp::laneNumber);
     ledger.write(
         Kind.RECEIVED,
         number,
-        lane.map(in -> chain(stamp.orElseThrow().source(), stamp.orElseThrow().epoch(), in.lane()))
+        lane.map(
+                in -> chainId(stamp.orElseThrow().source(), stamp.orElseThrow().epoch(), in.lane()))
             .orElse(0L),
         lane.map(LaneNumber::sequence).orElse(0L));
     if (!workload.isIntact(number, message)) {
@@ -99,7 +101,7 @@ public final class Member {
 
   private void failIfPlanned(List<Received> messages) throws PlannedFailure, Poison {
     for (Received message : messages) {
-      long number = number(message);
+      long number = messageNumber(message);
       if (Workload.isPoison(number)) {
         // A failed batch is split first, so only a single message fails for good.
         if (messages.size() == 1) {
@@ -107,25 +109,25 @@ public final class Member {
         }
         throw new Poison();
       }
-      if (message.attempt() <= Workload.failures(number)) {
+      if (message.attempt() <= Workload.plannedFailureCount(number)) {
         throw new PlannedFailure();
       }
     }
   }
 
-  private void reported(Gap gap) {
+  private void recordGap(Gap gap) {
     ledger.write(
-        Kind.GAP, chain(gap.source(), gap.epoch(), gap.lane()), gap.lane(), gap.from(), gap.to());
+        Kind.GAP, chainId(gap.source(), gap.epoch(), gap.lane()), gap.lane(), gap.from(), gap.to());
   }
 
   /** A short name for the numbers of one producer instance in one lane. */
-  private static long chain(String source, long epoch, int lane) {
+  private static long chainId(String source, long epoch, int lane) {
     return UUID.nameUUIDFromBytes((source + " " + epoch + " " + lane).getBytes(UTF_8))
             .getMostSignificantBits()
         >>> 24;
   }
 
-  static long number(Received message) {
+  static long messageNumber(Received message) {
     return Workload.number(message.headers()).orElse(-1);
   }
 

@@ -18,8 +18,9 @@ import javax.sql.DataSource;
  * would pass on to other clients.
  */
 final class RenamedTables {
-  private static final Pattern NAME = Pattern.compile("\\bbowline_", Pattern.CASE_INSENSITIVE);
-  private static final Set<String> WITH_SQL =
+  private static final Pattern TABLE_NAME_START =
+      Pattern.compile("\\bbowline_", Pattern.CASE_INSENSITIVE);
+  private static final Set<String> METHODS_TAKING_SQL =
       Set.of(
           "prepareStatement",
           "prepareCall",
@@ -29,27 +30,28 @@ final class RenamedTables {
           "executeLargeUpdate",
           "addBatch");
 
-  private static final Set<String> WITH_VALUE = Set.of("setString", "setObject");
+  private static final Set<String> METHODS_TAKING_VALUE = Set.of("setString", "setObject");
 
   private RenamedTables() {}
 
   static DataSource of(DataSource database, String prefix) {
-    return renaming(DataSource.class, database, prefix);
+    return renamingProxy(DataSource.class, database, prefix);
   }
 
-  private static <T> T renaming(Class<T> type, Object target, String prefix) {
+  private static <T> T renamingProxy(Class<T> type, Object target, String prefix) {
     InvocationHandler calls =
         (proxy, method, arguments) -> {
           if (method.getName().equals("equals")) {
             return proxy == arguments[0];
           }
           boolean namesNoTable = false;
-          if (WITH_SQL.contains(method.getName()) && arguments != null) {
+          if (METHODS_TAKING_SQL.contains(method.getName()) && arguments != null) {
             String sql = (String) arguments[0];
-            arguments[0] = renamed(sql, prefix);
+            arguments[0] = prefixTableNames(sql, prefix);
             namesNoTable = sql.equals(arguments[0]);
-          } else if (WITH_VALUE.contains(method.getName()) && arguments[1] instanceof String text) {
-            arguments[1] = renamed(text, prefix);
+          } else if (METHODS_TAKING_VALUE.contains(method.getName())
+              && arguments[1] instanceof String text) {
+            arguments[1] = prefixTableNames(text, prefix);
           }
           try {
             Object result = method.invoke(target, arguments);
@@ -59,7 +61,7 @@ final class RenamedTables {
                 kind == Connection.class
                     || kind == Statement.class
                     || (kind == PreparedStatement.class && namesNoTable);
-            return getsNames ? renaming(kind, result, prefix) : result;
+            return getsNames ? renamingProxy(kind, result, prefix) : result;
           } catch (InvocationTargetException failed) {
             throw Objects.requireNonNullElse(failed.getCause(), failed);
           }
@@ -68,7 +70,7 @@ final class RenamedTables {
         Proxy.newProxyInstance(RenamedTables.class.getClassLoader(), new Class<?>[] {type}, calls));
   }
 
-  private static String renamed(String text, String prefix) {
-    return NAME.matcher(text).replaceAll(prefix + "$0");
+  private static String prefixTableNames(String text, String prefix) {
+    return TABLE_NAME_START.matcher(text).replaceAll(prefix + "$0");
   }
 }

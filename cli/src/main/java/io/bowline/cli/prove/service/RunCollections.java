@@ -32,7 +32,7 @@ import org.bson.Document;
 
 /** The stores of a run on MongoDB, in a database of their own. There is no retry store. */
 public final class RunCollections extends RunStores {
-  private static final int PAGE = 10_000;
+  private static final int PAGE_SIZE = 10_000;
   private static final int TIMEOUT_SECONDS = 30;
 
   private final MongoClient client;
@@ -62,7 +62,7 @@ public final class RunCollections extends RunStores {
   }
 
   @Override
-  public String server() {
+  public String readServerVersion() {
     return "MongoDB " + database.runCommand(new Document("buildInfo", 1)).getString("version");
   }
 
@@ -74,7 +74,7 @@ public final class RunCollections extends RunStores {
 
   @Override
   void withOutbox(BiConsumer<OutboxStore, Appender> sender) {
-    MongoOutbox outbox = MongoOutbox.in(client, database.getName(), OUTBOX);
+    MongoOutbox outbox = MongoOutbox.in(client, database.getName(), OUTBOX_NAME);
     sender.accept(
         outbox,
         (messages, last) ->
@@ -116,7 +116,7 @@ public final class RunCollections extends RunStores {
                 .map(
                     one ->
                         new Document("id", new BsonTimestamp())
-                            .append("message", Member.number(one)))
+                            .append("message", Member.messageNumber(one)))
                 .toList());
   }
 
@@ -128,7 +128,7 @@ public final class RunCollections extends RunStores {
           effects
               .find(Filters.gt("id", new BsonTimestamp(after.get())))
               .sort(Sorts.ascending("id"))
-              .limit(PAGE)
+              .limit(PAGE_SIZE)
               .into(new ArrayList<>());
       for (Document effect : page) {
         messages.accept(effect.getLong("message"));

@@ -18,11 +18,11 @@ import java.util.function.LongConsumer;
  * of each effect. Thread-safe.
  */
 public abstract class RunStores {
-  static final String OUTBOX = "prove";
+  static final String OUTBOX_NAME = "prove";
 
   /** Appends messages in one transaction, which is rolled back if its last step throws. */
   interface Appender {
-    void append(List<Message> messages, Callable<Boolean> last) throws Exception;
+    void append(List<Message> messages, Callable<Boolean> lastStep) throws Exception;
   }
 
   RunStores() {}
@@ -34,7 +34,7 @@ public abstract class RunStores {
   public abstract String kinds();
 
   /** The name and version of the database. */
-  public abstract String server() throws SQLException;
+  public abstract String readServerVersion() throws SQLException;
 
   public abstract void create() throws SQLException;
 

@@ -32,9 +32,9 @@ import javax.sql.DataSource;
 
 /** The tables of one run: copies of Bowline's, and one with a row for each effect. Thread-safe. */
 public final class RunTables extends RunStores {
-  private static final Duration STORED_AFTER = Duration.ofMillis(250);
-  private static final int PAGE = 10_000;
-  private static final int SILENCE_MILLIS = 30_000;
+  private static final Duration RETRY_STORE_DELAY = Duration.ofMillis(250);
+  private static final int FETCH_SIZE = 10_000;
+  private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
   private final DataSource database;
   private final String prefix;
@@ -55,7 +55,7 @@ public final class RunTables extends RunStores {
   }
 
   @Override
-  public String server() throws SQLException {
+  public String readServerVersion() throws SQLException {
     try (Connection connection = connect()) {
       DatabaseMetaData server = connection.getMetaData();
       return server.getDatabaseProductName() + " " + server.getDatabaseProductVersion();
@@ -82,14 +82,14 @@ public final class RunTables extends RunStores {
 
   @Override
   void withOutbox(BiConsumer<OutboxStore, Appender> sender) {
-    try (HikariDataSource pool = pool(6)) {
-      JdbcOutbox outbox = JdbcOutbox.in(pool, OUTBOX);
+    try (HikariDataSource pool = createPool(6)) {
+      JdbcOutbox outbox = JdbcOutbox.in(pool, OUTBOX_NAME);
       sender.accept(
           outbox,
           (messages, last) ->
               outbox.inTransaction(
                   connection -> {
-                    limitSilence(connection);
+                    setNetworkTimeout(connection);
                     outbox.append(connection, messages);
                     return last.call();
                   }));
@@ -102,21 +102,23 @@ public final class RunTables extends RunStores {
       String group,
       BatchHandler last,
       BiConsumer<Handler, BatchHandler> member) {
-    try (HikariDataSource pool = pool(Member.CONCURRENCY + 4);
+    try (HikariDataSource pool = createPool(Member.CONCURRENCY + 4);
         JdbcInbox inbox = JdbcInbox.in(pool, group).open()) {
       InboxBatchHandler work =
           (messages, transaction) -> {
-            addEffects(transaction, messages.stream().map(Member::number).toList());
+            addEffects(transaction, messages.stream().map(Member::messageNumber).toList());
             last.handle(messages);
           };
-      consumer.retryStore(JdbcRetryStore.in(pool), STORED_AFTER).gapStore(JdbcGapStore.in(pool));
+      consumer
+          .retryStore(JdbcRetryStore.in(pool), RETRY_STORE_DELAY)
+          .gapStore(JdbcGapStore.in(pool));
       member.accept(
           inbox.handler((message, transaction) -> work.handle(List.of(message), transaction)),
           inbox.batchHandler(work));
     }
   }
 
-  private HikariDataSource pool(int connections) {
+  private HikariDataSource createPool(int connections) {
     HikariConfig config = new HikariConfig();
     config.setDataSource(database);
     config.setMaximumPoolSize(connections);
@@ -139,7 +141,7 @@ public final class RunTables extends RunStores {
 
   @Override
   public void readEffects(AtomicLong after, LongConsumer messages) throws SQLException {
-    read(
+    forEachRow(
         "select id, message from bowline_effect where id > " + after.get() + " order by id",
         row -> {
           messages.accept(row.getLong(2));
@@ -149,14 +151,14 @@ public final class RunTables extends RunStores {
 
   @Override
   public void readOutbox(LongConsumer messages) throws SQLException {
-    read(
+    forEachRow(
         "select message_id from bowline_outbox",
         row -> messages.accept(Workload.numberOfId(row.getString(1))));
   }
 
   @Override
   public void readRetries(LongConsumer messages) throws SQLException {
-    read(
+    forEachRow(
         "select whole_id from bowline_retry_message",
         row -> messages.accept(Workload.numberOfId(new String(row.getBytes(1), UTF_8))));
   }
@@ -165,12 +167,12 @@ public final class RunTables extends RunStores {
     void read(ResultSet row) throws SQLException;
   }
 
-  private void read(String query, RowReader reader) throws SQLException {
+  private void forEachRow(String query, RowReader reader) throws SQLException {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
       // Otherwise PostgreSQL's driver loads all rows at once.
       connection.setAutoCommit(false);
-      statement.setFetchSize(PAGE);
+      statement.setFetchSize(FETCH_SIZE);
       try (ResultSet rows = statement.executeQuery(query)) {
         while (rows.next()) {
           reader.read(rows);
@@ -196,11 +198,11 @@ public final class RunTables extends RunStores {
 
   private Connection connect() throws SQLException {
     Connection connection = database.getConnection();
-    limitSilence(connection);
+    setNetworkTimeout(connection);
     return connection;
   }
 
-  private static void limitSilence(Connection connection) throws SQLException {
-    connection.setNetworkTimeout(Runnable::run, SILENCE_MILLIS);
+  private static void setNetworkTimeout(Connection connection) throws SQLException {
+    connection.setNetworkTimeout(Runnable::run, NETWORK_TIMEOUT_MILLIS);
   }
 }

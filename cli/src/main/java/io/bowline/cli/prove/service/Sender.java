@@ -27,17 +27,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class Sender {
   private static final Logger log = LoggerFactory.getLogger(Sender.class);
-  private static final Duration TICK = Duration.ofMillis(50);
+  private static final Duration PACING_INTERVAL = Duration.ofMillis(50);
   private static final int MAX_PER_TRANSACTION = 100;
-  private static final int ROLLED_BACK_EVERY = 50;
+  private static final int TRANSACTIONS_PER_ROLLBACK = 50;
 
   private final Workload workload;
   private final LedgerWriter ledger;
   private final Stop stop;
   private final int index;
   private final OncePerMinute warnings = new OncePerMinute();
-  private long next;
-  private long transactions;
+  private long nextNumber;
+  private long transactionCount;
 
   /**
    * Prepares the sender with this index, from 0.
@@ -49,7 +49,7 @@ public final class Sender {
     this.ledger = ledger;
     this.stop = stop;
     this.index = index;
-    this.next = first + Math.floorMod(index - first, Workload.SENDERS);
+    this.nextNumber = first + Math.floorMod(index - first, Workload.SENDERS);
   }
 
   /** Sends while {@code sending} holds, and returns when the process is asked to stop. */
@@ -67,7 +67,7 @@ public final class Sender {
                 if (index == 0) {
                   sendDirectly(bowline, sending);
                 } else {
-                  pace(sending, count -> append(appender, count));
+                  sendAtRate(sending, count -> appendToOutbox(appender, count));
                 }
               }
             });
@@ -75,33 +75,34 @@ public final class Sender {
 
   private void sendDirectly(Bowline bowline, BooleanSupplier sending) {
     try (ReliableProducer producer = bowline.producer("prove-sender-" + (index + 1)).open()) {
-      pace(
+      sendAtRate(
           sending,
           count -> {
-            for (int i = 0; i < count && sending.getAsBoolean() && !stop.isAsked(); i++) {
-              long number = intend();
+            for (int i = 0; i < count && sending.getAsBoolean() && !stop.isRequested(); i++) {
+              long number = recordNextIntent();
               var unused =
                   producer
                       .send(workload.message(number))
-                      .whenComplete((receipt, failure) -> ledger.write(outcome(failure), number));
+                      .whenComplete(
+                          (receipt, failure) -> ledger.write(classifyOutcome(failure), number));
             }
           });
     }
   }
 
-  private Kind outcome(@Nullable Throwable failure) {
+  private Kind classifyOutcome(@Nullable Throwable failure) {
     if (failure == null) {
       return Kind.CONFIRMED;
     }
-    warn(failure);
+    warnOfFailedSend(failure);
     return failure instanceof SendException send && send.outcome() == Outcome.REJECTED
         ? Kind.REJECTED
         : Kind.UNKNOWN;
   }
 
-  private void append(RunStores.Appender outbox, int count) {
-    List<Long> numbers = Stream.generate(this::intend).limit(count).toList();
-    boolean rollsBack = ++transactions % ROLLED_BACK_EVERY == 0;
+  private void appendToOutbox(RunStores.Appender outbox, int count) {
+    List<Long> numbers = Stream.generate(this::recordNextIntent).limit(count).toList();
+    boolean rollsBack = ++transactionCount % TRANSACTIONS_PER_ROLLBACK == 0;
     AtomicBoolean mayCommit = new AtomicBoolean();
     Kind outcome = Kind.CONFIRMED;
     try {
@@ -116,7 +117,7 @@ public final class Sender {
     } catch (PlannedFailure planned) {
       outcome = Kind.ROLLED_BACK;
     } catch (Exception failure) {
-      warn(failure);
+      warnOfFailedSend(failure);
       outcome = mayCommit.get() ? Kind.UNKNOWN : Kind.REJECTED;
     }
     for (long number : numbers) {
@@ -124,16 +125,16 @@ public final class Sender {
     }
   }
 
-  private void warn(Throwable failure) {
+  private void warnOfFailedSend(Throwable failure) {
     if (warnings.allows(failure.getClass().getName())) {
       log.warn("A send failed: {}", failure.getMessage());
     }
   }
 
-  private long intend() {
-    long number = next;
-    next += Workload.SENDERS;
-    ledger.write(Kind.INTENDED, number, workload.key(number));
+  private long recordNextIntent() {
+    long number = nextNumber;
+    nextNumber += Workload.SENDERS;
+    ledger.write(Kind.INTENDED, number, workload.keyOf(number));
     return number;
   }
 
@@ -141,12 +142,12 @@ public final class Sender {
    * Sends at the workload's rate until the process stops. A sender that was blocked makes up for at
    * most one second.
    */
-  private void pace(BooleanSupplier sending, IntConsumer send) {
+  private void sendAtRate(BooleanSupplier sending, IntConsumer send) {
     ledger.write(Kind.READY);
     double rate = (double) workload.rate() / Workload.SENDERS;
     double due = 0;
     long before = System.nanoTime();
-    while (!stop.isAsked(due >= 1 ? Duration.ZERO : TICK)) {
+    while (!stop.awaitRequest(due >= 1 ? Duration.ZERO : PACING_INTERVAL)) {
       long now = System.nanoTime();
       due = sending.getAsBoolean() ? Math.min(rate + 1, due + rate * (now - before) / 1e9) : 0;
       before = now;

@@ -24,8 +24,8 @@ public record Workload(
   /** Each sender has its own keys, since order is promised for one sender. */
   public static final int SENDERS = 2;
 
-  private static final String NUMBER = "prove-number";
-  private static final String ID = "message-";
+  private static final String NUMBER_HEADER = "prove-number";
+  private static final String ID_PREFIX = "message-";
 
   public String topic() {
     return prefix + "-" + id;
@@ -59,21 +59,21 @@ public record Workload(
 
   /** The number of a message; empty for the SDK's own records, such as watermarks. */
   public static OptionalLong number(Map<String, String> headers) {
-    String number = headers.getOrDefault(NUMBER, "");
+    String number = headers.getOrDefault(NUMBER_HEADER, "");
     return number.matches("\\d{1,18}")
         ? OptionalLong.of(Long.parseLong(number))
         : OptionalLong.empty();
   }
 
   static long numberOfId(String id) {
-    return Long.parseLong(id.substring(ID.length()));
+    return Long.parseLong(id.substring(ID_PREFIX.length()));
   }
 
   /**
    * Returns the number of a message's key. The keys are skewed: a hundredth of them get a tenth of
    * the messages.
    */
-  int key(long message) {
+  int keyOf(long message) {
     int sender = (int) (message % SENDERS);
     int own = (keys - sender + SENDERS - 1) / SENDERS;
     double draw = new SplittableRandom(message).nextDouble();
@@ -83,18 +83,18 @@ public record Workload(
 
   Message message(long number) {
     return Message.to(topic())
-        .id(ID + number)
-        .key("key-" + key(number))
-        .header(NUMBER, Long.toString(number))
-        .body(body(number));
+        .id(ID_PREFIX + number)
+        .key("key-" + keyOf(number))
+        .header(NUMBER_HEADER, Long.toString(number))
+        .body(bodyOf(number));
   }
 
   boolean isIntact(long number, Received message) {
-    return message.key().equals(Optional.of("key-" + key(number)))
-        && Arrays.equals(body(number), message.body());
+    return message.key().equals(Optional.of("key-" + keyOf(number)))
+        && Arrays.equals(bodyOf(number), message.body());
   }
 
-  private byte[] body(long message) {
+  private byte[] bodyOf(long message) {
     byte[] body = new byte[size];
     new SplittableRandom(message).nextBytes(body);
     return body;
@@ -108,7 +108,7 @@ public record Workload(
   /**
    * About one message in 100 fails once, and one in 1,000 often enough to enter the retry store.
    */
-  static int failures(long message) {
+  static int plannedFailureCount(long message) {
     if (message % 991 == 70) {
       return 4;
     }

@@ -40,10 +40,11 @@ final class CheckerTest {
   private Checker after(boolean inbox, String entries) throws IOException {
     Files.write(ledger, Stream.of(entries.split(", ")).map(entry -> "0 process " + entry).toList());
     Checker checker = new Checker(ledger, Instant.EPOCH, inbox);
-    checker.follow();
+    checker.readNewEntries();
     Stream.of(entries.split(", "))
         .filter(entry -> entry.startsWith("CONFIRMED "))
-        .forEach(entry -> checker.stored(Long.parseLong(entry.substring("CONFIRMED ".length()))));
+        .forEach(
+            entry -> checker.recordStored(Long.parseLong(entry.substring("CONFIRMED ".length()))));
     return checker;
   }
 
@@ -76,14 +77,14 @@ final class CheckerTest {
   void eachContradictionNamesItsMessage(String entries, String expected) throws IOException {
     Checker checker = after(false, SENT + entries);
     assertEquals(expected, found(checker));
-    assertEquals(Map.of(), checker.unchecked());
+    assertEquals(Map.of(), checker.uncheckedReasons());
   }
 
   @Test
   void deadAndWaitingMessagesAreNotLost() throws IOException {
     Checker checker = after(false, SENT + "INTENDED 2 7, CONFIRMED 2, HANDLED 1");
-    checker.dead(0);
-    checker.waits(2);
+    checker.recordDeadLetter(0);
+    checker.recordWaiting(2);
     assertEquals(
         new Counts(3, 3, 0, 0, 1, 0, 1, 1, 0, 0), checker.judge(one -> fail(one.toString())));
   }
@@ -91,22 +92,22 @@ final class CheckerTest {
   @Test
   void aWaitingMessageCanBeOvertaken() throws IOException {
     Checker checker = after(false, SENT + "HANDLED 1");
-    checker.waits(0);
+    checker.recordWaiting(0);
     assertEquals("IN_ORDER 0", found(checker));
   }
 
   @Test
   void withAnInboxOnlyRowsAreEffects() throws IOException {
     Checker checker = after(true, SENT + "HANDLED 0, HANDLED 1");
-    checker.effect(0);
-    checker.effect(0);
+    checker.recordEffect(0);
+    checker.recordEffect(0);
     assertEquals("ONCE 0, NOT_LOST 1", found(checker));
   }
 
   @Test
   void anUnreadBrokerProvesNoLoss() throws IOException {
     Checker checker = after(false, SENT + "HANDLED 0");
-    checker.cannotCheck("away", Promise.NOT_LOST);
+    checker.recordMissingEvidence("away", Promise.NOT_LOST);
     assertEquals("", found(checker));
   }
 
@@ -116,7 +117,7 @@ final class CheckerTest {
   void aDamagedLineAnUnexplainedGapOrAnEmptyRunIsInconclusive(String entries) throws IOException {
     Checker checker = after(false, entries);
     assertEquals("", found(checker));
-    assertFalse(checker.unchecked().isEmpty());
+    assertFalse(checker.uncheckedReasons().isEmpty());
   }
 
   @Test
@@ -124,21 +125,21 @@ final class CheckerTest {
     Checker checker = after(false, "INTENDED 12 7");
     for (String part : List.of("0 process CONFIRMED 1", "2\n")) {
       Files.writeString(ledger, part, StandardOpenOption.APPEND);
-      checker.follow();
+      checker.readNewEntries();
     }
-    checker.stored(12);
+    checker.recordStored(12);
     assertEquals("NOT_LOST 12", found(checker));
   }
 
   @Test
   void lateMessagesAndFailedSendsThatOverlapAreOneOutage() {
     Timeline timeline = new Timeline();
-    timeline.handled(0, 5_000);
-    timeline.failed(9_000, 11_000);
-    timeline.handled(10_000, 20_000);
-    timeline.handled(15_000, 21_000);
-    timeline.reach(60_000);
-    timeline.unfinished(40_000);
+    timeline.recordHandled(0, 5_000);
+    timeline.recordFailedSend(9_000, 11_000);
+    timeline.recordHandled(10_000, 20_000);
+    timeline.recordHandled(15_000, 21_000);
+    timeline.extendTo(60_000);
+    timeline.recordUnfinished(40_000);
     assertEquals(
         List.of(new Outage(9_000, 21_000, 2, 1, true), new Outage(40_000, 60_000, 1, 0, false)),
         timeline.outages());
@@ -147,7 +148,7 @@ final class CheckerTest {
   @Test
   void aLongRunHasFewSamplesWithTheSameRate() {
     Timeline timeline = new Timeline();
-    LongStream.range(0, 4_096).forEach(second -> timeline.confirmed(second * 1_000));
+    LongStream.range(0, 4_096).forEach(second -> timeline.recordConfirmed(second * 1_000));
     assertEquals(
         Collections.nCopies(512, 1.0),
         timeline.samples().stream().map(Timeline.Sample::confirmedPerSecond).toList());
@@ -188,9 +189,9 @@ final class CheckerTest {
         }
       }
       Checker checker = new Checker(ledger, Instant.EPOCH, false);
-      checker.follow();
-      LongStream.range(0, checker.nextNumber()).forEach(checker::stored);
-      System.out.print(checker.confirmed() + " " + found(checker));
+      checker.readNewEntries();
+      LongStream.range(0, checker.nextNumber()).forEach(checker::recordStored);
+      System.out.print(checker.confirmedCount() + " " + found(checker));
     }
   }
 }

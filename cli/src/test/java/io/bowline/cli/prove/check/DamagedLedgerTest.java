@@ -21,7 +21,7 @@ class DamagedLedgerTest {
   void aDamagedLedgerIsJudgedOrRefused(@TempDir Path folder) {
     Path ledger = folder.resolve("ledger.txt");
     new Mutations(Seed.value(), 2_000)
-        .ofText(
+        .checkTextVariants(
             """
             1700000000000 s INTENDED 17 3
             1700000000001 s CONFIRMED 17
@@ -33,9 +33,9 @@ class DamagedLedgerTest {
               Files.writeString(ledger, text);
               Checker checker = new Checker(ledger, Instant.ofEpochMilli(START), false);
               try {
-                checker.follow();
+                checker.readNewEntries();
                 checker.judge(contradiction -> {});
-                assertTrue(checker.backlog() >= 0 && checker.backlog() <= checker.confirmed());
+                assertTrue(checker.backlog() >= 0 && checker.backlog() <= checker.confirmedCount());
               } catch (IOException refused) {
                 assertTrue(
                     String.valueOf(refused.getMessage()).contains("ledger"), refused::toString);

@@ -9,13 +9,13 @@ final class ContentTypes {
   static final String JSON = "application/json";
 
   /** Media types that many clients send by default, and that so say nothing about the format. */
-  private static final Set<String> SAY_NOTHING =
+  private static final Set<String> GENERIC_TYPES =
       Set.of("", "text/plain", "application/octet-stream");
 
   private ContentTypes() {}
 
   static boolean mayBeJson(String contentType) {
     String type = contentType.split(";", 2)[0].strip().toLowerCase(Locale.ROOT);
-    return type.endsWith("/json") || type.endsWith("+json") || SAY_NOTHING.contains(type);
+    return type.endsWith("/json") || type.endsWith("+json") || GENERIC_TYPES.contains(type);
   }
 }

@@ -20,13 +20,14 @@ import tools.jackson.databind.json.JsonMapper;
  * since they quote values.
  */
 final class Faults {
-  private static final int MAX_CONTENT_TYPE = 100;
+  private static final int MAX_CONTENT_TYPE_LENGTH = 100;
 
   /**
    * Matches Jackson's messages for a missing or null value, which have no exception types of their
    * own.
    */
-  private static final Pattern NO_VALUE = Pattern.compile("Missing required |Cannot map `null`");
+  private static final Pattern MISSING_VALUE_MESSAGE =
+      Pattern.compile("Missing required |Cannot map `null`");
 
   private final JavaType type;
   private final JsonMapper mapper;
@@ -37,33 +38,33 @@ final class Faults {
   }
 
   /** Describes why a body could not be read. */
-  String unreadable(JacksonException failure) {
-    return no() + kind(failure) + place(failure);
+  String describeReadFailure(JacksonException failure) {
+    return messagePrefix() + describeProblem(failure) + describeLocation(failure);
   }
 
-  String isNull() {
-    return no() + "the whole body is null";
+  String describeNullBody() {
+    return messagePrefix() + "the whole body is null";
   }
 
-  String foreign(String contentType) {
+  String describeWrongContentType(String contentType) {
     String shown =
-        contentType.length() <= MAX_CONTENT_TYPE
+        contentType.length() <= MAX_CONTENT_TYPE_LENGTH
             ? contentType
-            : contentType.substring(0, MAX_CONTENT_TYPE) + "…";
-    return no() + "its content-type is '" + shown + "', which is not JSON";
+            : contentType.substring(0, MAX_CONTENT_TYPE_LENGTH) + "…";
+    return messagePrefix() + "its content-type is '" + shown + "', which is not JSON";
   }
 
-  private String no() {
+  private String messagePrefix() {
     return "no " + type.toCanonical() + ": ";
   }
 
   /** The type itself is invalid, so the message may be fine and is not dead-lettered at once. */
-  IllegalStateException undefined(InvalidDefinitionException failure) {
+  IllegalStateException invalidDefinitionError(InvalidDefinitionException failure) {
     return new IllegalStateException(
         "Jackson cannot make a "
             + type.toCanonical()
             + " of any JSON, as the type is defined"
-            + path(failure)
+            + describePath(failure)
             + "; give it a constructor, or the annotations that it needs");
   }
 
@@ -71,7 +72,7 @@ final class Faults {
    * The error for a value that cannot be written. It keeps a cause only if the value's own code
    * threw it.
    */
-  IllegalArgumentException unwritable(JacksonException failure) {
+  IllegalArgumentException writeFailure(JacksonException failure) {
     if (failure.getCause() instanceof EventFields.Unwritable refused) {
       return refused;
     }
@@ -81,11 +82,11 @@ final class Faults {
             + type.toCanonical()
             + " cannot be written as JSON: "
             + failure.getClass().getSimpleName()
-            + path(failure),
+            + describePath(failure),
         own);
   }
 
-  private static String kind(JacksonException failure) {
+  private static String describeProblem(JacksonException failure) {
     if (failure instanceof UnrecognizedPropertyException) {
       return "an unknown property";
     }
@@ -99,7 +100,9 @@ final class Faults {
       Class<?> target = mismatched.getTargetType();
       if (target != null
           && target.isPrimitive()
-          && NO_VALUE.matcher(String.valueOf(failure.getOriginalMessage())).lookingAt()) {
+          && MISSING_VALUE_MESSAGE
+              .matcher(String.valueOf(failure.getOriginalMessage()))
+              .lookingAt()) {
         return "a missing or null value for a primitive " + target.getName();
       }
       return target == null
@@ -114,26 +117,27 @@ final class Faults {
         : failure.getClass().getSimpleName();
   }
 
-  private String place(JacksonException failure) {
+  private String describeLocation(JacksonException failure) {
     TokenStreamLocation at = failure.getLocation();
     String line = at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr();
-    return line + path(failure);
+    return line + describePath(failure);
   }
 
-  private String path(JacksonException failure) {
+  private String describePath(JacksonException failure) {
     StringBuilder path = new StringBuilder();
     for (JacksonException.Reference step : failure.getPath()) {
       if (step.getIndex() >= 0) {
         path.append('[').append(step.getIndex()).append(']');
       } else {
-        path.append(path.isEmpty() ? "" : ".").append(isOwn(step) ? step.getPropertyName() : "*");
+        path.append(path.isEmpty() ? "" : ".")
+            .append(isDeclaredProperty(step) ? step.getPropertyName() : "*");
       }
     }
     return path.isEmpty() ? "" : ", in " + path;
   }
 
   /** Whether the name is a property of the class; otherwise it comes from the body. */
-  private boolean isOwn(JacksonException.Reference step) {
+  private boolean isDeclaredProperty(JacksonException.Reference step) {
     Object from = step.from();
     if (from == null || from instanceof Map || step.getPropertyName() == null) {
       return false;

@@ -36,14 +36,14 @@ import tools.jackson.databind.json.JsonMapper;
  * @param <T> the type of the values, without null
  */
 public final class JacksonCodec<T> implements Codec<T> {
-  private static final JsonMapper SAFE = SafeMapper.build();
+  private static final JsonMapper DEFAULT_MAPPER = SafeMapper.build();
 
   private final JavaType type;
   private final ObjectReader reader;
   private final ObjectWriter writer;
   private final Faults faults;
-  private final EventCheck events;
-  private final Optional<DeclaredEvent> declared;
+  private final EventCheck eventCheck;
+  private final Optional<DeclaredEvent> declaredEvent;
 
   private JacksonCodec(JavaType type, JsonMapper mapper) {
     JsonMapper silent =
@@ -57,8 +57,8 @@ public final class JacksonCodec<T> implements Codec<T> {
     this.reader = silent.readerFor(type);
     this.writer = silent.writerFor(type);
     this.faults = new Faults(type, silent);
-    this.events = new EventCheck(silent);
-    this.declared = DeclaredEvent.of(type.getRawClass());
+    this.eventCheck = new EventCheck(silent);
+    this.declaredEvent = DeclaredEvent.of(type.getRawClass());
     checkDefinition();
   }
 
@@ -68,7 +68,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    * @throws IllegalArgumentException if Jackson does not support the class
    */
   public static <T> JacksonCodec<T> of(Class<T> type) {
-    return of(type, SAFE);
+    return of(type, DEFAULT_MAPPER);
   }
 
   /**
@@ -77,7 +77,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    * @throws IllegalArgumentException if Jackson does not support the type
    */
   public static <T> JacksonCodec<T> of(TypeReference<T> type) {
-    return of(type, SAFE);
+    return of(type, DEFAULT_MAPPER);
   }
 
   /**
@@ -105,7 +105,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    * The default mapper; immutable. To change some of its settings, use {@code mapper().rebuild()}.
    */
   public static JsonMapper mapper() {
-    return SAFE;
+    return DEFAULT_MAPPER;
   }
 
   /** Reads a null: this checks the type without creating an object. */
@@ -131,32 +131,32 @@ public final class JacksonCodec<T> implements Codec<T> {
     try {
       return writer.writeValueAsBytes(value);
     } catch (JacksonException failure) {
-      throw faults.unwritable(failure);
+      throw faults.writeFailure(failure);
     }
   }
 
   @Override
   public T decode(Received message) {
-    Optional<String> mismatch = declared.flatMap(event -> event.mismatch(message));
+    Optional<String> mismatch = declaredEvent.flatMap(event -> event.findTypeMismatch(message));
     if (mismatch.isPresent()) {
       throw new Undecodable(message, mismatch.get());
     }
     String given = message.headers().get(CONTENT_TYPE);
     if (given != null && !ContentTypes.mayBeJson(given)) {
-      throw new Undecodable(message, faults.foreign(given));
+      throw new Undecodable(message, faults.describeWrongContentType(given));
     }
     T value;
     try {
       value = reader.readValue(message.body());
     } catch (InvalidDefinitionException undefined) {
-      throw faults.undefined(undefined);
+      throw faults.invalidDefinitionError(undefined);
     } catch (JacksonException failure) {
-      throw new Undecodable(message, faults.unreadable(failure));
+      throw new Undecodable(message, faults.describeReadFailure(failure));
     }
     if (value == null) {
-      throw new Undecodable(message, faults.isNull());
+      throw new Undecodable(message, faults.describeNullBody());
     }
-    events.requireKey(message, value);
+    eventCheck.requireKey(message, value);
     return value;
   }
 

@@ -21,10 +21,10 @@ final class SafeMapper {
   private SafeMapper() {}
 
   static JsonMapper build() {
-    return times(enums(values(JsonMapper.builder()))).build();
+    return configureTimes(configureEnums(configureValues(JsonMapper.builder()))).build();
   }
 
-  private static JsonMapper.Builder values(JsonMapper.Builder mapper) {
+  private static JsonMapper.Builder configureValues(JsonMapper.Builder mapper) {
     return mapper
         .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
         .enable(
@@ -55,7 +55,7 @@ final class SafeMapper {
    * Maps enums by name: the result of toString may change, and so do ordinals when a constant is
    * added.
    */
-  private static JsonMapper.Builder enums(JsonMapper.Builder mapper) {
+  private static JsonMapper.Builder configureEnums(JsonMapper.Builder mapper) {
     return mapper
         .disable(EnumFeature.WRITE_ENUMS_USING_TO_STRING)
         .disable(EnumFeature.READ_ENUMS_USING_TO_STRING)
@@ -63,7 +63,7 @@ final class SafeMapper {
   }
 
   /** Writes times as ISO 8601, and keeps the offset that was sent when it reads them. */
-  private static JsonMapper.Builder times(JsonMapper.Builder mapper) {
+  private static JsonMapper.Builder configureTimes(JsonMapper.Builder mapper) {
     return mapper
         .addModule(TimeUnitCheck.module())
         .disable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)

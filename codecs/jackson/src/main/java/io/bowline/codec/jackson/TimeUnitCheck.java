@@ -58,12 +58,12 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
     return new KeyDeserializer() {
       @Override
       public @Nullable Object deserializeKey(String key, DeserializationContext context) {
-        return checked(context.getParser(), key, () -> found.deserializeKey(key, context));
+        return readAndCheckUnit(context.getParser(), key, () -> found.deserializeKey(key, context));
       }
     };
   }
 
-  private static @Nullable Object checked(
+  private static @Nullable Object readAndCheckUnit(
       JsonParser parser, String text, Supplier<@Nullable Object> reading) {
     Object time;
     try {
@@ -71,7 +71,7 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
     } catch (DateTimeException | ArithmeticException tooLarge) {
       throw new WrongUnit(parser, "a time that is out of range");
     }
-    Optional<String> problem = EpochNumbers.misreading(text, time);
+    Optional<String> problem = EpochNumbers.findUnitError(text, time);
     if (problem.isPresent()) {
       throw new WrongUnit(parser, problem.get());
     }
@@ -92,7 +92,7 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
     public @Nullable Object deserialize(JsonParser parser, DeserializationContext context) {
       JsonToken token = parser.currentToken();
       String text = token != null && token.isScalarValue() ? parser.getString() : "";
-      return checked(parser, text, () -> super.deserialize(parser, context));
+      return readAndCheckUnit(parser, text, () -> super.deserialize(parser, context));
     }
   }
 }

@@ -64,7 +64,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
     RETRIED
   }
 
-  private static final String TOMBSTONE =
+  private static final String TOMBSTONE_REASON =
       "it is a tombstone: check raw().hasBody() before decoding";
 
   private record Rule(Predicate<Throwable> applies, Failure failure) {}
@@ -102,8 +102,8 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * @throws IllegalArgumentException if neither is named, or one cannot be created or configured
    */
   public static <T> KafkaCodec<T> configured(Map<String, ?> properties) {
-    return ContextLoader.finding(
-        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.configured(properties, false)));
+    return ContextLoader.runWithLoaderOf(
+        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.fromProperties(properties, false)));
   }
 
   /**
@@ -114,8 +114,8 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * @throws IllegalArgumentException if neither is named, or one cannot be created or configured
    */
   public static <T> KafkaCodec<T> forKeys(Map<String, ?> properties) {
-    return ContextLoader.finding(
-        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.configured(properties, true)));
+    return ContextLoader.runWithLoaderOf(
+        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.fromProperties(properties, true)));
   }
 
   /**
@@ -169,19 +169,25 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
     SerializerHeaders headers = new SerializerHeaders(message);
     byte[] body;
     try {
-      body = serializer.serialize(message.topic(), headers.given(), value);
+      body = serializer.serialize(message.topic(), headers.mutableHeaders(), value);
     } catch (RuntimeException thrown) {
       String what =
           "%s could not write a %s for %s: %s"
-              .formatted(this, serializers.keys ? "key" : "value", message.topic(), kinds(thrown));
-      throw classified(thrown, false) == Failure.POSTPONED
+              .formatted(
+                  this,
+                  serializers.forKeys ? "key" : "value",
+                  message.topic(),
+                  describeCauseClasses(thrown));
+      throw classifyFailure(thrown, false) == Failure.POSTPONED
           ? new Postponed(what + ". Check its schema registry, and send again", thrown)
           : new IllegalArgumentException(what, thrown);
     }
-    if (serializers.keys) {
-      return body == null ? headers.written() : headers.written().binaryKey(body);
+    if (serializers.forKeys) {
+      return body == null ? headers.toUpdatedMessage() : headers.toUpdatedMessage().binaryKey(body);
     }
-    return body == null ? headers.written().withoutBody() : headers.written().body(body);
+    return body == null
+        ? headers.toUpdatedMessage().withoutBody()
+        : headers.toUpdatedMessage().body(body);
   }
 
   /**
@@ -193,7 +199,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   @Override
   public T decode(Received message) {
     RawMessage raw = message.raw();
-    byte[] body = serialized(message, raw);
+    byte[] body = bytesToDeserialize(message, raw);
     Headers headers = SerializerHeaders.of(raw.headers());
     return serializers.withDeserializer(
         concurrent,
@@ -202,40 +208,46 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
           try {
             value = deserializer.deserialize(message.originalTopic(), headers, body);
           } catch (RuntimeException thrown) {
-            throw failed(message, thrown, body == null);
+            throw decodeFailure(message, thrown, body == null);
           }
           if (value == null) {
-            throw new Undecodable(message, body == null ? TOMBSTONE : this + " read it as null");
+            throw new Undecodable(
+                message, body == null ? TOMBSTONE_REASON : this + " read it as null");
           }
           return value;
         });
   }
 
-  private byte @Nullable [] serialized(Received message, RawMessage raw) {
-    if (serializers.keys) {
+  private byte @Nullable [] bytesToDeserialize(Received message, RawMessage raw) {
+    if (serializers.forKeys) {
       return message.binaryKey().orElseThrow(() -> new Undecodable(message, "it has no key"));
     }
     return raw.hasBody() || message.body().length > 0 ? message.body() : null;
   }
 
-  private RuntimeException failed(Received message, RuntimeException thrown, boolean tombstone) {
-    Optional<String> defect = tombstone ? Optional.of(TOMBSTONE) : KnownFailures.defect(thrown);
-    return switch (classified(thrown, defect.isPresent())) {
+  private RuntimeException decodeFailure(
+      Received message, RuntimeException thrown, boolean tombstone) {
+    Optional<String> defect =
+        tombstone ? Optional.of(TOMBSTONE_REASON) : KnownFailures.findBodyDefect(thrown);
+    return switch (classifyFailure(thrown, defect.isPresent())) {
       case POSTPONED ->
           new Postponed(
               "%s cannot read %s now: %s. Check its schema registry"
-                  .formatted(this, message.topic(), kinds(thrown)),
+                  .formatted(this, message.topic(), describeCauseClasses(thrown)),
               thrown);
       case UNDECODABLE ->
           new Undecodable(
               message,
               "%s (%s threw %s)"
-                  .formatted(defect.orElse("a rule of the codec says so"), this, kinds(thrown)));
+                  .formatted(
+                      defect.orElse("a rule of the codec says so"),
+                      this,
+                      describeCauseClasses(thrown)));
       case RETRIED -> thrown;
     };
   }
 
-  private Failure classified(RuntimeException thrown, boolean defective) {
+  private Failure classifyFailure(RuntimeException thrown, boolean defective) {
     List<Throwable> causes = Causes.of(thrown);
     Optional<Rule> own =
         rules.stream().filter(rule -> causes.stream().anyMatch(rule.applies)).findFirst();
@@ -252,7 +264,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * Lists the classes of an exception and its causes without their messages, which may quote the
    * body.
    */
-  private static String kinds(Throwable thrown) {
+  private static String describeCauseClasses(Throwable thrown) {
     return Causes.of(thrown).stream()
         .map(cause -> cause.getClass().getSimpleName())
         .collect(Collectors.joining(", caused by "));

@@ -29,15 +29,16 @@ import org.apache.kafka.common.errors.RetriableException;
  * body, so the causes decide; those of other libraries are known by name, since they are optional.
  */
 final class KnownFailures {
-  private static final String APICURIO = "io.apicurio.registry.rest.client.exception.";
+  private static final String APICURIO_EXCEPTION_PACKAGE =
+      "io.apicurio.registry.rest.client.exception.";
 
   /**
    * Apicurio 2 drops the cause of a failed request. It has subclasses for the registry's refusals.
    */
-  private static final Set<String> OUTAGES =
+  private static final Set<String> OUTAGE_EXCEPTIONS =
       Set.of(
-          APICURIO + "RestClientException",
-          APICURIO + "RateLimitedClientException",
+          APICURIO_EXCEPTION_PACKAGE + "RestClientException",
+          APICURIO_EXCEPTION_PACKAGE + "RateLimitedClientException",
           "io.apicurio.rest.client.auth.exception.AuthException",
           "io.apicurio.rest.client.auth.exception.ForbiddenException",
           "io.apicurio.rest.client.auth.exception.NotAuthorizedException",
@@ -45,28 +46,28 @@ final class KnownFailures {
           "java.net.http.HttpConnectTimeoutException",
           "io.vertx.core.http.HttpClosedException");
 
-  private static final Set<String> UNKNOWN_SCHEMAS =
+  private static final Set<String> UNKNOWN_SCHEMA_EXCEPTIONS =
       Set.of(
-          APICURIO + "ArtifactNotFoundException",
-          APICURIO + "ContentNotFoundException",
-          APICURIO + "VersionNotFoundException");
+          APICURIO_EXCEPTION_PACKAGE + "ArtifactNotFoundException",
+          APICURIO_EXCEPTION_PACKAGE + "ContentNotFoundException",
+          APICURIO_EXCEPTION_PACKAGE + "VersionNotFoundException");
 
   /** Apicurio's messages for a body without an id, if it reads headers and if it does not. */
-  private static final Set<String> NO_ID =
+  private static final Set<String> MISSING_SCHEMA_ID_MESSAGES =
       Set.of("artifactId cannot be null", "artifact reference cannot be null");
 
   /** How Confluent's client ends a message: an HTTP status, perhaps with two more digits. */
   private static final Pattern ERROR_CODE = Pattern.compile("; error code: (\\d{3})(\\d{2})?$");
 
   /** The packages of the JDK's two HTTP clients. */
-  private static final List<String> HTTP_CLIENTS =
+  private static final List<String> HTTP_CLIENT_PACKAGES =
       List.of("sun.net.www.", "jdk.internal.net.http.");
 
   /** How {@code HttpURLConnection} reports a status; for 404 it throws FileNotFoundException. */
   private static final Pattern RESPONSE_CODE = Pattern.compile("HTTP response code: (\\d{3})");
 
   private static final String SCHEMA_NOT_FOUND = "; error code: 40403";
-  private static final Set<Integer> REFUSED_FOR_NOW = Set.of(401, 403, 408, 429);
+  private static final Set<Integer> RETRYABLE_HTTP_STATUSES = Set.of(401, 403, 408, 429);
 
   private KnownFailures() {}
 
@@ -88,10 +89,10 @@ final class KnownFailures {
         || Causes.of(thrown).stream()
             .anyMatch(
                 cause ->
-                    OUTAGES.contains(cause.getClass().getName())
+                    OUTAGE_EXCEPTIONS.contains(cause.getClass().getName())
                         || isBrokenRequest(cause)
-                        || status(cause) >= 500
-                        || REFUSED_FOR_NOW.contains(status(cause)));
+                        || httpStatusOf(cause) >= 500
+                        || RETRYABLE_HTTP_STATUSES.contains(httpStatusOf(cause)));
   }
 
   /**
@@ -99,19 +100,22 @@ final class KnownFailures {
    * request.
    */
   private static boolean isBrokenRequest(Throwable cause) {
-    return isOfHttpClient(cause) && !(cause instanceof FileNotFoundException) && status(cause) == 0;
+    return isThrownByHttpClient(cause)
+        && !(cause instanceof FileNotFoundException)
+        && httpStatusOf(cause) == 0;
   }
 
-  private static boolean isOfHttpClient(Throwable cause) {
-    return cause instanceof IOException && HTTP_CLIENTS.stream().anyMatch(place(cause)::startsWith);
+  private static boolean isThrownByHttpClient(Throwable cause) {
+    return cause instanceof IOException
+        && HTTP_CLIENT_PACKAGES.stream().anyMatch(throwingClassOf(cause)::startsWith);
   }
 
   /** The HTTP status of a registry's answer; 0 if the exception has none. */
-  private static int status(Throwable cause) {
+  private static int httpStatusOf(Throwable cause) {
     Matcher code =
-        isOfHttpClient(cause)
+        isThrownByHttpClient(cause)
             ? RESPONSE_CODE.matcher(Objects.toString(cause.getMessage(), ""))
-            : ERROR_CODE.matcher(answer(cause));
+            : ERROR_CODE.matcher(registryResponseOf(cause));
     return code.find() ? Integer.parseInt(code.group(1)) : 0;
   }
 
@@ -119,7 +123,7 @@ final class KnownFailures {
    * The exception's message if its class repeats the registry's response; otherwise empty, since it
    * may quote the body.
    */
-  private static String answer(Throwable cause) {
+  private static String registryResponseOf(Throwable cause) {
     boolean ofRegistry =
         cause instanceof InvalidConfigurationException
             || cause.getClass().getSimpleName().equals("RestClientException");
@@ -127,17 +131,18 @@ final class KnownFailures {
   }
 
   /** Why the body can never be read; empty unless the exception proves that. */
-  static Optional<String> defect(Throwable thrown) {
+  static Optional<String> findBodyDefect(Throwable thrown) {
     return Causes.of(thrown).stream().flatMap(cause -> defectOf(cause).stream()).findFirst();
   }
 
   private static Optional<String> defectOf(Throwable cause) {
     String name = cause.getClass().getName();
     String text = Objects.toString(cause.getMessage(), "");
-    if (UNKNOWN_SCHEMAS.contains(name) || answer(cause).endsWith(SCHEMA_NOT_FOUND)) {
+    if (UNKNOWN_SCHEMA_EXCEPTIONS.contains(name)
+        || registryResponseOf(cause).endsWith(SCHEMA_NOT_FOUND)) {
       return Optional.of("the registry does not know its schema id");
     }
-    if (text.startsWith("Unknown magic byte") || NO_ID.contains(text)) {
+    if (text.startsWith("Unknown magic byte") || MISSING_SCHEMA_ID_MESSAGES.contains(text)) {
       return Optional.of("it has no magic byte and schema id");
     }
     boolean malformed =
@@ -154,14 +159,14 @@ final class KnownFailures {
    * broken connection.
    */
   private static boolean isThrownByParser(Throwable cause) {
-    String place = place(cause);
+    String place = throwingClassOf(cause);
     return place.startsWith("org.apache.avro.io.")
         || place.equals("org.apache.avro.SystemLimitException")
         || place.startsWith("org.apache.kafka.common.serialization.");
   }
 
   /** The name of the class that threw the exception; empty if that is not known. */
-  private static String place(Throwable cause) {
+  private static String throwingClassOf(Throwable cause) {
     StackTraceElement[] stack = cause.getStackTrace();
     return stack.length == 0 ? "" : stack[0].getClassName();
   }

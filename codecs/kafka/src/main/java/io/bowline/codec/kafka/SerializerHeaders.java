@@ -17,16 +17,16 @@ import org.apache.kafka.common.header.internals.RecordHeaders;
 /** Shows a message's headers to a serializer, and takes over its changes. For one call. */
 final class SerializerHeaders {
   private final Message message;
-  private final Headers given;
-  private final Headers before;
+  private final Headers mutableHeaders;
+  private final Headers originalHeaders;
 
   SerializerHeaders(Message message) {
     this.message = message;
-    this.given = of(message.raw().map(RawMessage::headers).orElse(List.of()));
+    this.mutableHeaders = of(message.raw().map(RawMessage::headers).orElse(List.of()));
     Map<String, String> texts =
         message.raw().map(raw -> raw.rest(message.headers())).orElse(message.headers());
-    texts.forEach((name, value) -> given.add(name, value.getBytes(UTF_8)));
-    this.before = new RecordHeaders(given.toArray());
+    texts.forEach((name, value) -> mutableHeaders.add(name, value.getBytes(UTF_8)));
+    this.originalHeaders = new RecordHeaders(mutableHeaders.toArray());
   }
 
   static Headers of(List<RawMessage.Header> headers) {
@@ -35,18 +35,19 @@ final class SerializerHeaders {
     return all;
   }
 
-  Headers given() {
-    return given;
+  Headers mutableHeaders() {
+    return mutableHeaders;
   }
 
   /** The message with the values that the serializer has left under each name. */
-  Message written() {
+  Message toUpdatedMessage() {
     Set<String> changed = new HashSet<>();
-    before.forEach(header -> changed.add(header.key()));
-    given.forEach(header -> changed.add(header.key()));
-    changed.removeIf(name -> named(before, name).equals(named(given, name)));
+    originalHeaders.forEach(header -> changed.add(header.key()));
+    mutableHeaders.forEach(header -> changed.add(header.key()));
+    changed.removeIf(
+        name -> headersNamed(originalHeaders, name).equals(headersNamed(mutableHeaders, name)));
     Message written = changed.isEmpty() ? message : message.withoutHeaders(changed::contains);
-    for (Header header : given) {
+    for (Header header : mutableHeaders) {
       if (changed.contains(header.key())) {
         written = written.appendHeader(header.key(), header.value());
       }
@@ -54,7 +55,7 @@ final class SerializerHeaders {
     return written;
   }
 
-  private static List<Header> named(Headers headers, String name) {
+  private static List<Header> headersNamed(Headers headers, String name) {
     List<Header> named = new ArrayList<>();
     headers.headers(name).forEach(named::add);
     return named;

@@ -20,41 +20,41 @@ final class Serializers<T> {
   private static final String DESERIALIZER = "deserializer";
 
   /** Whether the serializers convert keys rather than values. */
-  final boolean keys;
+  final boolean forKeys;
 
   private final @Nullable Serializer<T> serializer;
   private final @Nullable Deserializer<T> deserializer;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /** Kafka's consumer has one thread, so a deserializer need not be thread-safe. */
-  private final ReentrantLock reading = new ReentrantLock();
+  private final ReentrantLock deserializerLock = new ReentrantLock();
 
   Serializers(
-      @Nullable Serializer<T> serializer, @Nullable Deserializer<T> deserializer, boolean keys) {
-    this.keys = keys;
+      @Nullable Serializer<T> serializer, @Nullable Deserializer<T> deserializer, boolean forKeys) {
+    this.forKeys = forKeys;
     if (serializer == null && deserializer == null) {
       throw new IllegalArgumentException(
           "A codec needs a serializer, a deserializer or both (%s, %s), but it got neither"
-              .formatted(property(keys, SERIALIZER), property(keys, DESERIALIZER)));
+              .formatted(propertyName(forKeys, SERIALIZER), propertyName(forKeys, DESERIALIZER)));
     }
     this.serializer = serializer;
     this.deserializer = deserializer;
   }
 
   @SuppressWarnings("unchecked") // as in Kafka's clients, properties say nothing about the type
-  static <T> Serializers<T> configured(Map<String, ?> properties, boolean keys) {
+  static <T> Serializers<T> fromProperties(Map<String, ?> properties, boolean keys) {
     Serializer<T> serializer =
-        created(
+        createAndConfigure(
             properties,
-            property(keys, SERIALIZER),
+            propertyName(keys, SERIALIZER),
             Serializer.class,
             one -> one.configure(properties, keys));
     try {
       return new Serializers<T>(
           serializer,
-          created(
+          createAndConfigure(
               properties,
-              property(keys, DESERIALIZER),
+              propertyName(keys, DESERIALIZER),
               Deserializer.class,
               one -> one.configure(properties, keys)),
           keys);
@@ -65,7 +65,7 @@ final class Serializers<T> {
     }
   }
 
-  private static <S> @Nullable S created(
+  private static <S> @Nullable S createAndConfigure(
       Map<String, ?> properties, String name, Class<S> kind, Consumer<S> configure) {
     Object named = properties.get(name);
     if (named == null) {
@@ -73,7 +73,7 @@ final class Serializers<T> {
     }
     S instance;
     try {
-      Class<?> type = named instanceof Class<?> given ? given : load(named.toString().strip());
+      Class<?> type = named instanceof Class<?> given ? given : loadClass(named.toString().strip());
       instance = type.asSubclass(kind).getConstructor().newInstance();
     } catch (ReflectiveOperationException | ClassCastException | LinkageError failure) {
       throw new IllegalArgumentException(
@@ -90,40 +90,40 @@ final class Serializers<T> {
     return instance;
   }
 
-  private static String property(boolean keys, String name) {
+  private static String propertyName(boolean keys, String name) {
     return (keys ? "key." : "value.") + name;
   }
 
-  private static Class<?> load(String name) throws ClassNotFoundException {
+  private static Class<?> loadClass(String name) throws ClassNotFoundException {
     return Class.forName(name, true, Thread.currentThread().getContextClassLoader());
   }
 
   Serializer<T> serializer() {
-    return usable(serializer, "write", SERIALIZER);
+    return requireUsable(serializer, "write", SERIALIZER);
   }
 
   /** Runs the function with the deserializer, under a lock unless {@code concurrent} is set. */
   T withDeserializer(boolean concurrent, Function<Deserializer<T>, T> read) {
     if (concurrent) {
-      return read.apply(usable(deserializer, "read", DESERIALIZER));
+      return read.apply(requireUsable(deserializer, "read", DESERIALIZER));
     }
     try {
-      reading.lockInterruptibly();
+      deserializerLock.lockInterruptibly();
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new Postponed(this + " was interrupted while it read another message", interrupted);
     }
     try {
-      return read.apply(usable(deserializer, "read", DESERIALIZER));
+      return read.apply(requireUsable(deserializer, "read", DESERIALIZER));
     } finally {
-      reading.unlock();
+      deserializerLock.unlock();
     }
   }
 
-  private <S> S usable(@Nullable S part, String use, String name) {
+  private <S> S requireUsable(@Nullable S part, String use, String name) {
     if (part == null) {
       throw new IllegalStateException(
-          "%s cannot %s: give it a %s".formatted(this, use, property(keys, name)));
+          "%s cannot %s: give it a %s".formatted(this, use, propertyName(forKeys, name)));
     }
     if (closed.get()) { // a closed codec is not the message's fault
       throw new Postponed(this + " is closed. Close it after its consumers and senders");

@@ -32,7 +32,7 @@ final class ApicurioRegistry implements AutoCloseable {
                     "-Dquarkus.http.host=127.0.0.1",
                     "-Dquarkus.http.port=" + port,
                     "-Dquarkus.datasource.jdbc.url=" + database));
-    process = folder.process("registry", java.toList(), ServerFolder.ENVIRONMENT);
+    process = folder.newProcess("registry", java.toList(), ServerFolder.MINIMAL_ENVIRONMENT);
     start();
   }
 
@@ -42,7 +42,7 @@ final class ApicurioRegistry implements AutoCloseable {
 
   void start() {
     process.start();
-    process.awaitReady(() -> process.logged("Listening on"), Patience.limit());
+    process.awaitReady(() -> process.hasLogged("Listening on"), Patience.limit());
   }
 
   void kill() {

@@ -42,16 +42,16 @@ public final class Circuit {
   private static final long NEVER = Long.MIN_VALUE;
 
   /** How deep the causes of a failure are followed, since they may form a cycle. */
-  private static final int DEEPEST = 16;
+  private static final int MAX_CAUSE_DEPTH = 16;
 
-  private static final Duration DEFAULT_LIMIT = Duration.ofMinutes(30);
+  private static final Duration DEFAULT_OUTAGE_LIMIT = Duration.ofMinutes(30);
 
   /** A message with more attempts left than this takes turns with others to probe. */
   private static final int MAX_PROBES_IN_A_ROW = 30;
 
-  private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final Duration ONE_SECOND = Duration.ofSeconds(1);
 
-  private static final List<Class<? extends Throwable>> BUGS =
+  private static final List<Class<? extends Throwable>> PROGRAMMING_ERROR_CLASSES =
       List.of(
           NullPointerException.class,
           IllegalArgumentException.class,
@@ -65,83 +65,87 @@ public final class Circuit {
           AssertionError.class,
           StackOverflowError.class);
 
-  private final CircuitBreaker rule;
-  private final Retry attempts;
+  private final CircuitBreaker breakerSettings;
+  private final Retry messageRetry;
 
   /**
    * After the circuit has given up, failures count again once they have paused for at least this
    * long: the longest wait between probes, but at least a second.
    */
-  private final long lull;
+  private final long quietPeriodNanos;
 
-  private final long limit;
-  private final boolean givesUp;
-  private final FailureClasses classes;
-  private final Backoff ofFailed;
-  private final Backoff ofFresh;
+  private final long outageLimitNanos;
+  private final boolean givesUpAtLimit;
+  private final FailureClasses failureClasses;
+  private final Backoff failedMessageBackoff;
+  private final Backoff freshMessageBackoff;
   private State state = State.CLOSED;
-  private int failures;
+  private int consecutiveFailures;
   private boolean probeIsFresh;
-  private boolean probesNewest;
+  private boolean nextProbeIsNewest;
 
   /** The time from which the limit of an outage is measured. */
-  private long waitsSince;
+  private long outageStartNanos;
 
   /** The highest place in the gate's wait queue that a message used as a probe has had. */
-  private long newestProbe;
+  private long newestProbePlace;
 
   /** When the circuit opened or its last probe failed. */
-  private long lastFailureAt;
+  private long lastFailureNanos;
 
   /** Whether the default limit has passed without a success since. */
   private boolean overdue;
 
   /** After giving up, failures are ignored until they pause, or one limit after a success. */
-  private long ignoresUntil = NEVER;
+  private long ignoreFailuresUntilNanos = NEVER;
 
-  private long ignoresAtMostUntil;
+  private long ignoreFailuresDeadlineNanos;
 
   /**
    * Creates a closed circuit.
    *
    * @param giveUpAfter null to stay open until a probe succeeds
-   * @param attempts the retries of the consumer's messages
+   * @param messageRetry the retries of the consumer's messages
    */
   public Circuit(
-      CircuitBreaker rule,
+      CircuitBreaker breakerSettings,
       @Nullable Duration giveUpAfter,
-      Retry attempts,
-      FailureClasses classes,
+      Retry messageRetry,
+      FailureClasses failureClasses,
       RandomGenerator random) {
-    this.rule = rule;
-    this.attempts = attempts;
+    this.breakerSettings = breakerSettings;
+    this.messageRetry = messageRetry;
     Duration longest =
-        Duration.ofNanos(Math.max(SteadyClock.nanos(rule.longest()), SECOND.toNanos()));
-    this.lull = longest.toNanos();
-    this.limit = SteadyClock.nanos(giveUpAfter == null ? DEFAULT_LIMIT : giveUpAfter);
-    this.givesUp = giveUpAfter != null;
-    this.classes = classes;
-    Retry waits = Retry.forever().backoff(rule.first(), rule.longest());
-    this.ofFailed = new Backoff(waits, random);
-    this.ofFresh = new Backoff(waits, random);
+        Duration.ofNanos(
+            Math.max(SteadyClock.nanos(breakerSettings.longest()), ONE_SECOND.toNanos()));
+    this.quietPeriodNanos = longest.toNanos();
+    this.outageLimitNanos =
+        SteadyClock.nanos(giveUpAfter == null ? DEFAULT_OUTAGE_LIMIT : giveUpAfter);
+    this.givesUpAtLimit = giveUpAfter != null;
+    this.failureClasses = failureClasses;
+    Retry waits = Retry.forever().backoff(breakerSettings.first(), breakerSettings.longest());
+    this.failedMessageBackoff = new Backoff(waits, random);
+    this.freshMessageBackoff = new Backoff(waits, random);
   }
 
   /** Whether a failure counts towards the opening. */
-  boolean counts(Throwable failure) {
-    if (failure instanceof ClaimBusy || failure instanceof OutOfTurn || classes.isFatal(failure)) {
+  boolean countsTowardsOpening(Throwable failure) {
+    if (failure instanceof ClaimBusy
+        || failure instanceof OutOfTurn
+        || failureClasses.isFatal(failure)) {
       return false;
     }
-    boolean counts = rule.on().isEmpty();
+    boolean counts = breakerSettings.on().isEmpty();
     Throwable cause = failure;
-    for (int depth = 0; !counts && cause != null && depth < DEEPEST; depth++) {
-      counts = isNamed(cause);
+    for (int depth = 0; !counts && cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
+      counts = isConfiguredFailureClass(cause);
       cause = cause.getCause();
     }
     return counts;
   }
 
-  private boolean isNamed(Throwable cause) {
-    return rule.on().stream().anyMatch(type -> type.isInstance(cause));
+  private boolean isConfiguredFailureClass(Throwable cause) {
+    return breakerSettings.on().stream().anyMatch(type -> type.isInstance(cause));
   }
 
   /**
@@ -149,13 +153,13 @@ public final class Circuit {
    * false if the user has named the classes that show an outage.
    */
   private boolean looksLikeBug(Throwable failure) {
-    boolean bug = rule.on().isEmpty();
+    boolean bug = breakerSettings.on().isEmpty();
     Throwable cause = failure;
-    for (int depth = 0; bug && cause != null && depth < DEEPEST; depth++) {
+    for (int depth = 0; bug && cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
       Class<?> type = cause.getClass();
       bug =
           type.getName().startsWith("java.")
-              && BUGS.stream().anyMatch(known -> known.isAssignableFrom(type));
+              && PROGRAMMING_ERROR_CLASSES.stream().anyMatch(known -> known.isAssignableFrom(type));
       cause = cause.getCause();
     }
     return bug;
@@ -166,9 +170,9 @@ public final class Circuit {
    * extends the time for which they are ignored.
    */
   boolean ignoresFailure(long now) {
-    boolean ignores = now < Math.min(ignoresUntil, ignoresAtMostUntil);
+    boolean ignores = now < Math.min(ignoreFailuresUntilNanos, ignoreFailuresDeadlineNanos);
     if (ignores) {
-      ignoreFailures(now);
+      extendIgnorePeriod(now);
     }
     return ignores;
   }
@@ -177,19 +181,20 @@ public final class Circuit {
    * Keeps ignoring failures for longer than any back-off of a retry, which must not look like their
    * end.
    */
-  private void ignoreFailures(long now) {
-    ignoresUntil = now + Math.max(lull, 2 * SteadyClock.nanos(attempts.longest()));
+  private void extendIgnorePeriod(long now) {
+    ignoreFailuresUntilNanos =
+        now + Math.max(quietPeriodNanos, 2 * SteadyClock.nanos(messageRetry.longest()));
   }
 
   /** How long the circuit waits for a success before failures use up attempts. */
-  Duration limit() {
-    return Duration.ofNanos(limit);
+  Duration outageLimit() {
+    return Duration.ofNanos(outageLimitNanos);
   }
 
   /** Measures the limit of an outage from now on. */
-  void restartWait(long now) {
-    waitsSince = now;
-    lastFailureAt = now;
+  void restartOutageTimer(long now) {
+    outageStartNanos = now;
+    lastFailureNanos = now;
     overdue = false;
   }
 
@@ -204,20 +209,20 @@ public final class Circuit {
    * Whether a message whose probe has used an attempt is the next to probe too. If messages took
    * turns, no key would move before nearly all attempts of all keys were used.
    */
-  boolean probesAgain(Call call) {
-    int used = call.first.attempts.countedWithLastCall();
-    return attempts.allowsAfter(used) && !attempts.allowsAfter(used + MAX_PROBES_IN_A_ROW);
+  boolean shouldProbeWithSameMessage(Call call) {
+    int used = call.firstMessage.attempts.usedAttemptsWithLastCall();
+    return messageRetry.allowsAfter(used) && !messageRetry.allowsAfter(used + MAX_PROBES_IN_A_ROW);
   }
 
   /**
    * Whether a failure that may show an outage would use up its message's last attempt. That must
    * wait until another call has succeeded, or the circuit has opened.
    */
-  boolean sparesLastAttempt(Call call, Throwable failure) {
+  boolean shouldSpareLastAttempt(Call call, Throwable failure) {
     return call.size() == 1
-        && !Deferral.isAny(failure)
+        && !Deferral.isDeferral(failure)
         && !(failure instanceof AttemptsExhausted)
-        && !attempts.allowsAfter(call.first.attempts.countedWithLastCall())
+        && !messageRetry.allowsAfter(call.firstMessage.attempts.usedAttemptsWithLastCall())
         && !looksLikeBug(failure);
   }
 
@@ -225,18 +230,18 @@ public final class Circuit {
    * How long a message whose last attempt was spared waits for its next call, while the circuit is
    * closed.
    */
-  Duration waitIfSpared() {
-    return rule.first().compareTo(SECOND) < 0 ? rule.first() : SECOND;
+  Duration delayAfterSparedAttempt() {
+    return breakerSettings.first().compareTo(ONE_SECOND) < 0 ? breakerSettings.first() : ONE_SECOND;
   }
 
   /** Bad messages often arrive together, so probes take the oldest and the newest in turn. */
-  boolean probesNewest() {
-    return probesNewest;
+  boolean isNextProbeNewest() {
+    return nextProbeIsNewest;
   }
 
   /** Whether the running probe was chosen as the newest. */
-  boolean probesWithNewest() {
-    return probeIsFresh && !probesNewest;
+  boolean isRunningProbeNewest() {
+    return probeIsFresh && !nextProbeIsNewest;
   }
 
   boolean isClosed() {
@@ -246,29 +251,31 @@ public final class Circuit {
   /**
    * Whether the circuit is closed without recent failures, so that a success would change nothing.
    */
-  boolean isCalm() {
-    return isClosed() && failures == 0 && ignoresUntil == NEVER;
+  boolean isClosedWithoutFailures() {
+    return isClosed() && consecutiveFailures == 0 && ignoreFailuresUntilNanos == NEVER;
   }
 
   /**
    * The time until a call may start, in nanoseconds; 0 if now. During a probe the end is unknown.
    */
-  long untilNext(long now, boolean fresh) {
+  long nanosUntilNextCall(long now, boolean fresh) {
     return switch (state) {
       case CLOSED -> 0;
-      case OPEN -> (fresh ? ofFresh : ofFailed).left(now);
+      case OPEN -> (fresh ? freshMessageBackoff : failedMessageBackoff).remainingNanos(now);
       case PROBING -> UNKNOWN_WAIT;
     };
   }
 
-  /** Starts a call, after {@link #untilNext} was 0, and returns whether it is the probe. */
-  boolean begin(boolean fresh) {
+  /**
+   * Starts a call, after {@link #nanosUntilNextCall} was 0, and returns whether it is the probe.
+   */
+  boolean beginCall(boolean fresh) {
     if (state == State.CLOSED) {
       return false;
     }
     state = State.PROBING;
     probeIsFresh = fresh;
-    probesNewest ^= fresh;
+    nextProbeIsNewest ^= fresh;
     return true;
   }
 
@@ -277,20 +284,20 @@ public final class Circuit {
    * earlier probes, the consumer still reads, so a good message would be found: there is no need to
    * give up yet.
    */
-  void newMessageFailed(long place, long now) {
-    if (place > newestProbe) {
-      newestProbe = place;
-      waitsSince = now;
-      lastFailureAt = now;
+  void onNewMessageProbeFailed(long place, long now) {
+    if (place > newestProbePlace) {
+      newestProbePlace = place;
+      outageStartNanos = now;
+      lastFailureNanos = now;
     }
   }
 
-  void succeeded(boolean probe, long now) {
-    ignoresAtMostUntil = Math.min(ignoresAtMostUntil, now + limit);
-    if (now >= Math.min(ignoresUntil, ignoresAtMostUntil)) {
-      ignoresUntil = NEVER;
+  void onCallSucceeded(boolean probe, long now) {
+    ignoreFailuresDeadlineNanos = Math.min(ignoreFailuresDeadlineNanos, now + outageLimitNanos);
+    if (now >= Math.min(ignoreFailuresUntilNanos, ignoreFailuresDeadlineNanos)) {
+      ignoreFailuresUntilNanos = NEVER;
     }
-    restartWait(now);
+    restartOutageTimer(now);
     if (probe || state == State.CLOSED) {
       close();
     }
@@ -298,10 +305,10 @@ public final class Circuit {
 
   private void close() {
     state = State.CLOSED;
-    failures = 0;
-    probesNewest = false;
-    ofFailed.reset();
-    ofFresh.reset();
+    consecutiveFailures = 0;
+    nextProbeIsNewest = false;
+    failedMessageBackoff.reset();
+    freshMessageBackoff.reset();
   }
 
   /**
@@ -309,34 +316,34 @@ public final class Circuit {
    *
    * @return whether that counts against its message: not while it waits for an outage to end
    */
-  boolean failed(boolean probe, Throwable failure, long now) {
-    boolean postponed = Deferral.isAny(failure);
+  boolean onCallFailed(boolean probe, Throwable failure, long now) {
+    boolean postponed = Deferral.isDeferral(failure);
     if (probe && postponed) {
-      waitsSince += now - lastFailureAt; // deferrals do not count towards the limit
-    } else if (probe && now - waitsSince >= limit) {
-      if (givesUp) {
+      outageStartNanos += now - lastFailureNanos; // deferrals do not count towards the limit
+    } else if (probe && now - outageStartNanos >= outageLimitNanos) {
+      if (givesUpAtLimit) {
         close();
-        ignoresAtMostUntil = Long.MAX_VALUE;
-        ignoreFailures(now);
+        ignoreFailuresDeadlineNanos = Long.MAX_VALUE;
+        extendIgnorePeriod(now);
         return true;
       }
       overdue = true;
     }
     boolean wasClosed = isClosed();
     if (wasClosed) {
-      failures++;
+      consecutiveFailures++;
     }
-    if (probe || (wasClosed && failures >= rule.failures())) {
+    if (probe || (wasClosed && consecutiveFailures >= breakerSettings.failures())) {
       if (wasClosed) {
-        restartWait(now);
+        restartOutageTimer(now);
       }
-      lastFailureAt = now;
+      lastFailureNanos = now;
       state = State.OPEN;
-      long wait = ofFailed.failed(now);
+      long wait = failedMessageBackoff.recordFailure(now);
       if (!probe || probeIsFresh) {
-        ofFresh.failed(now);
-        if (ofFresh.failures() == ofFailed.failures()) {
-          ofFresh.endAt(now + wait); // both back-offs get the same jitter
+        freshMessageBackoff.recordFailure(now);
+        if (freshMessageBackoff.failures() == failedMessageBackoff.failures()) {
+          freshMessageBackoff.endWaitAt(now + wait); // both back-offs get the same jitter
         }
       }
     }
@@ -344,7 +351,7 @@ public final class Circuit {
   }
 
   /** The result of the probe says nothing about other messages: the next call may probe at once. */
-  void wasInconclusive() {
+  void onInconclusiveProbe() {
     if (state == State.PROBING) {
       state = State.OPEN;
     }

@@ -40,21 +40,21 @@ public final class Gate {
    * The shortest delay of a timer. The burst of the rate limit keeps the tokens that arrive
    * meanwhile.
    */
-  private static final long SHORTEST_WAIT = Duration.ofMillis(1).toNanos();
+  private static final long MIN_TIMER_DELAY_NANOS = Duration.ofMillis(1).toNanos();
 
   /** How long a queue that was woken to probe may take, before another one is woken too. */
-  private static final long PROBE_START_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long PROBE_START_TIMEOUT_NANOS = Duration.ofMillis(100).toNanos();
 
-  private final String who;
-  private final @Nullable TokenBucket limit;
+  private final String consumerName;
+  private final @Nullable TokenBucket rateLimit;
   private final @Nullable Circuit circuit;
-  private final SharedConcurrency.@Nullable Share shared;
-  private final LongSupplier nanos;
-  private final Later later;
+  private final SharedConcurrency.@Nullable Share sharedConcurrency;
+  private final LongSupplier nanoClock;
+  private final Later timer;
   private final ReentrantLock lock = new ReentrantLock();
   private final WaitQueue waitQueue = new WaitQueue();
-  private final RecentFailures failures = new RecentFailures();
-  private @Nullable Call probe;
+  private final RecentFailures recentFailures = new RecentFailures();
+  private @Nullable Call runningProbe;
 
   /**
    * The place that the running probe had in the wait queue; 0 if its message has been tried or
@@ -63,108 +63,119 @@ public final class Gate {
   private long placeOfNewProbe;
 
   private boolean timerSet;
-  private long wakesAt;
-  private volatile boolean free;
-  private volatile boolean calm;
+  private long timerDueNanos;
+  private volatile boolean admitsWithoutLock;
+  private volatile boolean hasNoRecentFailures;
   private volatile State state;
 
   /** A timer that runs the gate's delayed tasks. */
   public interface Later {
     /** Runs a task after a delay. */
-    void after(Duration delay, Runnable task);
+    void runAfter(Duration delay, Runnable task);
   }
 
   /**
    * Whether calls of the handler may start.
    *
-   * @param paused set during a pause
-   * @param broken set while the circuit is open
-   * @param open when calls were last allowed again; initially the start
-   * @param overdue whether the circuit has been open for so long that its probes use attempts
+   * @param pause set during a pause
+   * @param openCircuit set while the circuit is open
+   * @param admittingSinceNanos when calls were last allowed again; initially the start
+   * @param isCircuitOverdue whether the circuit has been open for so long that its probes use
+   *     attempts
    */
   public record State(
-      @Nullable Obstacle paused, @Nullable Obstacle broken, long open, boolean overdue) {
-    public State(@Nullable Obstacle paused, @Nullable Obstacle broken, long open) {
-      this(paused, broken, open, false);
+      @Nullable Obstacle pause,
+      @Nullable Obstacle openCircuit,
+      long admittingSinceNanos,
+      boolean isCircuitOverdue) {
+    public State(
+        @Nullable Obstacle pause, @Nullable Obstacle openCircuit, long admittingSinceNanos) {
+      this(pause, openCircuit, admittingSinceNanos, false);
     }
   }
 
   /** Why calls may not start, and since when. */
-  public record Obstacle(String why, long since) {}
+  public record Obstacle(String reason, long sinceNanos) {}
 
   /**
    * Creates the gate of one consumer.
    *
-   * @param who names the consumer in the log
-   * @param limit null for no rate limit
+   * @param consumerName names the consumer in the log
+   * @param rateLimit null for no rate limit
    * @param circuit null for no circuit breaker
    * @param shared null if no other consumer shares the limit on running calls
    */
   public Gate(
-      String who,
-      @Nullable TokenBucket limit,
+      String consumerName,
+      @Nullable TokenBucket rateLimit,
       @Nullable Circuit circuit,
       @Nullable SharedConcurrency shared,
-      LongSupplier nanos,
-      Later later) {
-    this.who = who;
+      LongSupplier nanoClock,
+      Later timer) {
+    this.consumerName = consumerName;
     this.circuit = circuit;
-    this.limit = limit;
-    this.nanos = nanos;
-    this.later = later;
-    this.shared =
-        shared == null ? null : shared.join(() -> later.after(Duration.ZERO, this::wakeWaiting));
-    this.free = limit == null && shared == null;
-    this.state = new State(null, null, nanos.getAsLong());
+    this.rateLimit = rateLimit;
+    this.nanoClock = nanoClock;
+    this.timer = timer;
+    this.sharedConcurrency =
+        shared == null
+            ? null
+            : shared.addConsumer(() -> timer.runAfter(Duration.ZERO, this::wakeWaiting));
+    this.admitsWithoutLock = rateLimit == null && shared == null;
+    this.state = new State(null, null, nanoClock.getAsLong());
   }
 
-  private void updateFree() {
-    free = !isPaused() && limit == null && shared == null && !isBroken();
+  private void updateAdmitsWithoutLock() {
+    admitsWithoutLock =
+        !isPaused() && rateLimit == null && sharedConcurrency == null && !isCircuitOpen();
   }
 
-  public boolean isBroken() {
-    return state.broken() != null;
+  public boolean isCircuitOpen() {
+    return state.openCircuit() != null;
   }
 
   /**
-   * Whether the call may start now; it must then be followed by {@link #ended} or {@link #cancel}.
-   * If not, its queue belongs to the gate until it is passed to {@code wake}.
+   * Whether the call may start now; it must then be followed by {@link #onCallEnded} or {@link
+   * #cancelCall}. If not, its queue belongs to the gate until it is passed to {@code wake}.
    */
-  public boolean admits(Call call, Consumer<KeyQueue> wake) {
+  public boolean tryAdmit(Call call, Consumer<KeyQueue> wake) {
     // Messages of revoked lanes end at once, and use no permit.
-    if (!free && call.first.lane.isOpen() && !admitsInTurn(call, wake)) {
+    if (!admitsWithoutLock && call.firstMessage.lane.isOpen() && !tryAdmitInOrder(call, wake)) {
       return false;
     }
-    call.queue.place = 0;
-    call.failuresBefore = failures.count();
+    call.queue.placeAtGate = 0;
+    call.failureCountAtAdmission = recentFailures.failureCount();
     return true;
   }
 
-  private boolean admitsInTurn(Call call, Consumer<KeyQueue> wake) {
+  private boolean tryAdmitInOrder(Call call, Consumer<KeyQueue> wake) {
     lock.lock();
     try {
-      Waiting asking = waitQueue.add(call, wake, failures.isFresh(call.first));
-      if (!asking.equals(next())) {
+      Waiting asking = waitQueue.add(call, wake, recentFailures.isFresh(call.firstMessage));
+      if (!asking.equals(nextWaiting())) {
         return false;
       }
-      long now = nanos.getAsLong();
-      long wait = untilStart(asking, now);
+      long now = nanoClock.getAsLong();
+      long wait = nanosUntilStart(asking, now);
       if (wait > 0) {
-        wakeIn(wait);
+        scheduleWakeUp(wait);
         return false;
       }
-      if (shared != null && !shared.take()) {
-        wakeIn(SharedConcurrency.OFFERED_FOR.toNanos());
+      if (sharedConcurrency != null && !sharedConcurrency.tryAcquire()) {
+        scheduleWakeUp(SharedConcurrency.OFFER_TIMEOUT.toNanos());
         return false;
       }
-      call.hasPermit = shared != null;
+      call.hasPermit = sharedConcurrency != null;
       waitQueue.remove(asking);
-      if (limit != null) {
-        limit.take(now);
+      if (rateLimit != null) {
+        rateLimit.takeToken(now);
       }
-      if (circuit != null && circuit.begin(asking.fresh())) {
-        probe = call;
-        placeOfNewProbe = asking.fresh() && call.first.delivery.attempt() == 1 ? asking.place() : 0;
+      if (circuit != null && circuit.beginCall(asking.fresh())) {
+        runningProbe = call;
+        placeOfNewProbe =
+            asking.fresh() && call.firstMessage.delivery.attempt() == 1
+                ? asking.placeInWaitQueue()
+                : 0;
       }
       return true;
     } finally {
@@ -172,10 +183,10 @@ public final class Gate {
     }
   }
 
-  private @Nullable Waiting next() {
+  private @Nullable Waiting nextWaiting() {
     return circuit == null || circuit.isClosed()
-        ? waitQueue.first()
-        : waitQueue.probe(circuit.probesNewest());
+        ? waitQueue.longestWaiting()
+        : waitQueue.chooseProbe(circuit.isNextProbeNewest());
   }
 
   /**
@@ -186,12 +197,12 @@ public final class Gate {
   public @Nullable KeyQueue takeWaiting(Predicate<InFlightMessage> shares) {
     lock.lock();
     try {
-      Waiting found = waitQueue.find(shares);
+      Waiting found = waitQueue.findFreshCall(shares);
       if (found == null) {
         return null;
       }
       waitQueue.remove(found);
-      found.call().queue.place = 0;
+      found.call().queue.placeAtGate = 0;
       return found.call().queue;
     } finally {
       lock.unlock();
@@ -199,13 +210,13 @@ public final class Gate {
   }
 
   /** The time until the waiting call may start; 0 if it may start now. */
-  private long untilStart(Waiting waiting, long now) {
+  private long nanosUntilStart(Waiting waiting, long now) {
     if (isPaused()) {
       return Circuit.UNKNOWN_WAIT;
     }
     return Math.max(
-        limit == null ? 0 : limit.untilNext(now),
-        circuit == null ? 0 : circuit.untilNext(now, waiting.fresh()));
+        rateLimit == null ? 0 : rateLimit.nanosUntilAvailable(now),
+        circuit == null ? 0 : circuit.nanosUntilNextCall(now, waiting.fresh()));
   }
 
   /** Wakes as many queues as could start now. A timer follows, since they may never ask again. */
@@ -217,22 +228,27 @@ public final class Gate {
     List<Waiting> woken = new ArrayList<>();
     lock.lock();
     try {
-      long now = nanos.getAsLong();
-      boolean broken = isBroken();
-      int permits = broken ? 1 : limit == null ? Integer.MAX_VALUE : limit.available(now);
-      int slots = shared == null ? Integer.MAX_VALUE : shared.available();
+      long now = nanoClock.getAsLong();
+      boolean broken = isCircuitOpen();
+      int permits =
+          broken ? 1 : rateLimit == null ? Integer.MAX_VALUE : rateLimit.availableTokens(now);
+      int slots =
+          sharedConcurrency == null ? Integer.MAX_VALUE : sharedConcurrency.availablePermits();
       int started = 0;
-      for (Waiting next = next(); next != null; next = next()) {
-        if (next.call().first.lane.isOpen()) {
-          long wait = untilStart(next, now);
+      for (Waiting next = nextWaiting(); next != null; next = nextWaiting()) {
+        if (next.call().firstMessage.lane.isOpen()) {
+          long wait = nanosUntilStart(next, now);
           if (wait == 0 && started == permits) {
-            wait = broken || limit == null ? PROBE_START_NANOS : limit.untilOneMore();
-          } else if (wait == 0 && started == slots && shared != null) {
-            shared.await(started);
-            wait = SharedConcurrency.OFFERED_FOR.toNanos();
+            wait =
+                broken || rateLimit == null
+                    ? PROBE_START_TIMEOUT_NANOS
+                    : rateLimit.nanosUntilNextToken();
+          } else if (wait == 0 && started == slots && sharedConcurrency != null) {
+            sharedConcurrency.requestPermit(started);
+            wait = SharedConcurrency.OFFER_TIMEOUT.toNanos();
           }
           if (wait > 0) {
-            wakeIn(wait);
+            scheduleWakeUp(wait);
             break;
           }
           started++;
@@ -246,27 +262,27 @@ public final class Gate {
     if (newestFirst) {
       Collections.reverse(woken);
     }
-    woken.forEach(one -> one.wake().accept(one.call().queue));
+    woken.forEach(one -> one.wakeAction().accept(one.call().queue));
   }
 
   /** A pause and a probe need no timer: their ends wake the wait queue. */
-  private void wakeIn(long wait) {
+  private void scheduleWakeUp(long wait) {
     if (wait == Circuit.UNKNOWN_WAIT) {
       return;
     }
-    long delay = Math.max(wait, SHORTEST_WAIT);
-    long at = nanos.getAsLong() + delay;
-    if (!timerSet || at < wakesAt) {
+    long delay = Math.max(wait, MIN_TIMER_DELAY_NANOS);
+    long at = nanoClock.getAsLong() + delay;
+    if (!timerSet || at < timerDueNanos) {
       timerSet = true;
-      wakesAt = at;
-      later.after(Duration.ofNanos(delay), () -> timerExpired(at));
+      timerDueNanos = at;
+      timer.runAfter(Duration.ofNanos(delay), () -> onTimerExpired(at));
     }
   }
 
-  private void timerExpired(long at) {
+  private void onTimerExpired(long at) {
     lock.lock();
     try {
-      if (at != wakesAt) {
+      if (at != timerDueNanos) {
         return; // an earlier timer has replaced this one
       }
       timerSet = false;
@@ -280,10 +296,10 @@ public final class Gate {
     lock.lock();
     try {
 
-      Obstacle before = state.paused();
-      long since = before == null ? nanos.getAsLong() : before.since();
-      state = new State(new Obstacle(why, since), state.broken(), state.open());
-      free = false;
+      Obstacle before = state.pause();
+      long since = before == null ? nanoClock.getAsLong() : before.sinceNanos();
+      state = new State(new Obstacle(why, since), state.openCircuit(), state.admittingSinceNanos());
+      admitsWithoutLock = false;
     } finally {
       lock.unlock();
     }
@@ -297,10 +313,10 @@ public final class Gate {
       was = isPaused();
       if (was) {
         if (circuit != null) {
-          circuit.restartWait(nanos.getAsLong());
+          circuit.restartOutageTimer(nanoClock.getAsLong());
         }
-        state = new State(null, state.broken(), nanos.getAsLong());
-        updateFree();
+        state = new State(null, state.openCircuit(), nanoClock.getAsLong());
+        updateAdmitsWithoutLock();
       }
     } finally {
       lock.unlock();
@@ -310,12 +326,12 @@ public final class Gate {
   }
 
   public boolean isPaused() {
-    return state.paused() != null;
+    return state.pause() != null;
   }
 
   /** Whether the consumer is paused, or its circuit is open. */
   public boolean isHalted() {
-    return isPaused() || isBroken();
+    return isPaused() || isCircuitOpen();
   }
 
   /**
@@ -323,12 +339,12 @@ public final class Gate {
    *
    * @return whether a failure counts against its message: not if an outage may be its cause
    */
-  public boolean ended(Call call, @Nullable Throwable failure) {
+  public boolean onCallEnded(Call call, @Nullable Throwable failure) {
     releasePermit(call);
-    if (call.skipped && limit != null) {
-      giveBack(limit);
+    if (call.handlerSkipped && rateLimit != null) {
+      returnToken(rateLimit);
     }
-    if (circuit == null || (failure == null && calm)) {
+    if (circuit == null || (failure == null && hasNoRecentFailures)) {
       return true;
     }
     boolean counts = true;
@@ -338,19 +354,19 @@ public final class Gate {
     try {
       boolean closed = circuit.isClosed();
       // Older messages may be bad, and would open the circuit again before the good ones had run.
-      newestFirst = failure == null && probe == call && circuit.probesWithNewest();
+      newestFirst = failure == null && runningProbe == call && circuit.isRunningProbeNewest();
       if (failure != null) {
-        counts = failed(circuit, call, failure);
-      } else if (!call.skipped) {
-        failures.succeeded(call);
-        circuit.succeeded(probe == call, nanos.getAsLong());
+        counts = recordFailure(circuit, call, failure);
+      } else if (!call.handlerSkipped) {
+        recentFailures.onCallSucceeded(call);
+        circuit.onCallSucceeded(runningProbe == call, nanoClock.getAsLong());
       }
       changed = endProbe(call);
-      calm = circuit.isCalm() && failures.isEmpty();
+      hasNoRecentFailures = circuit.isClosedWithoutFailures() && recentFailures.isEmpty();
       if (closed != circuit.isClosed()) {
         changed = true;
-        circuitChanged(circuit, failure);
-        updateFree();
+        onCircuitChanged(circuit, failure);
+        updateAdmitsWithoutLock();
       }
       reportOverdue(circuit);
     } finally {
@@ -363,7 +379,7 @@ public final class Gate {
   }
 
   /** Releases what an admitted call holds, when it will have no result. */
-  public void cancel(Call call) {
+  public void cancelCall(Call call) {
     releasePermit(call);
     boolean probed;
     lock.lock();
@@ -377,10 +393,10 @@ public final class Gate {
     }
   }
 
-  private void giveBack(TokenBucket bucket) {
+  private void returnToken(TokenBucket bucket) {
     lock.lock();
     try {
-      bucket.giveBack(nanos.getAsLong());
+      bucket.returnToken(nanoClock.getAsLong());
     } finally {
       lock.unlock();
     }
@@ -388,16 +404,16 @@ public final class Gate {
   }
 
   private void releasePermit(Call call) {
-    if (shared != null && call.hasPermit) {
+    if (sharedConcurrency != null && call.hasPermit) {
       call.hasPermit = false;
-      shared.release();
+      sharedConcurrency.release();
     }
   }
 
   /** The consumer has stopped, so calls that still run will not report their ends. */
   public void close() {
-    if (shared != null) {
-      shared.leave();
+    if (sharedConcurrency != null) {
+      sharedConcurrency.releaseAllAndLeave();
     }
   }
 
@@ -406,79 +422,84 @@ public final class Gate {
    * next one may follow at once.
    */
   private boolean endProbe(Call call) {
-    if (circuit == null || probe != call) {
+    if (circuit == null || runningProbe != call) {
       return false;
     }
-    probe = null;
-    circuit.wasInconclusive();
+    runningProbe = null;
+    circuit.onInconclusiveProbe();
     return true;
   }
 
-  private boolean failed(Circuit circuit, Call call, Throwable failure) {
-    long now = nanos.getAsLong();
-    if (!call.first.lane.isOpen() || !circuit.counts(failure) || circuit.ignoresFailure(now)) {
+  private boolean recordFailure(Circuit circuit, Call call, Throwable failure) {
+    long now = nanoClock.getAsLong();
+    if (!call.firstMessage.lane.isOpen()
+        || !circuit.countsTowardsOpening(failure)
+        || circuit.ignoresFailure(now)) {
       return true;
     }
-    boolean mayBeOutage = failures.failed(call);
+    boolean mayBeOutage = recentFailures.onCallFailed(call);
     boolean closed = circuit.isClosed();
     if (closed && !mayBeOutage) {
       return true;
     }
-    if (probe == call && placeOfNewProbe > 0) {
-      circuit.newMessageFailed(placeOfNewProbe, now);
+    if (runningProbe == call && placeOfNewProbe > 0) {
+      circuit.onNewMessageProbeFailed(placeOfNewProbe, now);
     }
-    boolean counts = circuit.failed(probe == call, failure, now);
-    if (closed && circuit.sparesLastAttempt(call, failure)) {
-      call.waitIfExcused = circuit.isClosed() ? circuit.waitIfSpared() : Duration.ZERO;
+    boolean counts = circuit.onCallFailed(runningProbe == call, failure, now);
+    if (closed && circuit.shouldSpareLastAttempt(call, failure)) {
+      call.delayAfterUncountedFailure =
+          circuit.isClosed() ? circuit.delayAfterSparedAttempt() : Duration.ZERO;
       return false;
     }
     if (!closed && circuit.isClosed()) {
-      failures.blameAll();
-    } else if (!closed && counts && circuit.probesAgain(call)) {
+      recentFailures.treatAllAsBadMessages();
+    } else if (!closed && counts && circuit.shouldProbeWithSameMessage(call)) {
       waitQueue.reserveFront(call.queue);
     }
     return counts;
   }
 
   private void reportOverdue(Circuit circuit) {
-    if (state.overdue() == circuit.isOverdue()) {
+    if (state.isCircuitOverdue() == circuit.isOverdue()) {
       return;
     }
-    state = new State(state.paused(), state.broken(), state.open(), circuit.isOverdue());
-    if (state.overdue()) {
+    state =
+        new State(
+            state.pause(), state.openCircuit(), state.admittingSinceNanos(), circuit.isOverdue());
+    if (state.isCircuitOverdue()) {
       log.warn(
           "{} has had no successful call for {}, and its circuit breaker stays open. {}",
-          who,
-          Durations.words(circuit.limit()),
+          consumerName,
+          Durations.format(circuit.outageLimit()),
           OVERDUE_ADVICE);
     }
   }
 
-  private void circuitChanged(Circuit circuit, @Nullable Throwable failure) {
-    long now = nanos.getAsLong();
+  private void onCircuitChanged(Circuit circuit, @Nullable Throwable failure) {
+    long now = nanoClock.getAsLong();
     if (circuit.isClosed()) {
-      state = new State(state.paused(), null, now);
+      state = new State(state.pause(), null, now);
       if (failure == null) {
-        log.info("{} continues: a probe was successful", who);
+        log.info("{} continues: a probe was successful", consumerName);
       } else {
         log.warn(
             "{} closed its circuit breaker: no probe has ended the failures with {} within {}, so"
                 + " the messages may be bad themselves. They use up their attempts now, as without"
                 + " a breaker. If a dependency is down, pause the consumer, and give the breaker a"
                 + " longer time before it gives up",
-            who,
+            consumerName,
             failure.getClass().getName(),
-            Durations.words(circuit.limit()));
+            Durations.format(circuit.outageLimit()));
       }
     } else {
       String last = failure == null ? "nothing" : failure.getClass().getName();
-      state = new State(state.paused(), new Obstacle(last, now), state.open());
+      state = new State(state.pause(), new Obstacle(last, now), state.admittingSinceNanos());
       log.warn(
           "{} opened its circuit breaker after repeated failures of the handler, the last one {}."
               + " Messages wait without using up attempts; the first probe follows in {} ms",
-          who,
+          consumerName,
           last,
-          Duration.ofNanos(circuit.untilNext(now, true)).toMillis());
+          Duration.ofNanos(circuit.nanosUntilNextCall(now, true)).toMillis());
     }
   }
 

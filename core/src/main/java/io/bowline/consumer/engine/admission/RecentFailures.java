@@ -14,31 +14,31 @@ import java.util.concurrent.atomic.AtomicLong;
  * Separates failures that may show an outage from those of messages that are known to be bad. A
  * message is known to be bad if it fails again although a call that began after its first failure
  * has succeeded. Messages are remembered by id, since they may leave the memory between attempts.
- * Pure; not thread-safe, except for {@link #count}.
+ * Pure; not thread-safe, except for {@link #failureCount}.
  */
 final class RecentFailures {
   /** The most ids that are remembered. Beyond that, every failure may show an outage. */
-  private static final int MOST = 10_000;
+  private static final int MAX_SUSPECTS = 10_000;
 
   /** The messages since whose first failure no call has succeeded, the oldest first. */
-  private final Map<String, Suspect> suspects = new LinkedHashMap<>();
+  private final Map<String, Suspect> suspectsById = new LinkedHashMap<>();
 
-  private final AtomicLong count = new AtomicLong();
-  private boolean anySuccess;
+  private final AtomicLong failureCount = new AtomicLong();
+  private boolean hasAnySucceeded;
 
   private static final class Suspect {
-    final long failure;
-    boolean ledCall;
+    final long firstFailureNumber;
+    boolean wasFirstInCall;
     boolean failedAlone;
 
-    Suspect(long failure) {
-      this.failure = failure;
+    Suspect(long firstFailureNumber) {
+      this.firstFailureNumber = firstFailureNumber;
     }
   }
 
   /** How many failures there have been. */
-  long count() {
-    return count.get();
+  long failureCount() {
+    return failureCount.get();
   }
 
   /**
@@ -46,46 +46,46 @@ final class RecentFailures {
    * nothing.
    */
   boolean isEmpty() {
-    return anySuccess && suspects.isEmpty();
+    return hasAnySucceeded && suspectsById.isEmpty();
   }
 
   /** Whether a message has not failed yet, neither in this delivery nor in an earlier one. */
   boolean isFresh(InFlightMessage message) {
-    Suspect earlier = suspects.isEmpty() ? null : suspects.get(message.message.id());
+    Suspect earlier = suspectsById.isEmpty() ? null : suspectsById.get(message.message.id());
     return message.attempts.isFresh() && (earlier == null || !earlier.failedAlone);
   }
 
-  void succeeded(Call call) {
-    anySuccess = true;
-    Iterator<Suspect> oldest = suspects.values().iterator();
-    while (oldest.hasNext() && oldest.next().failure <= call.failuresBefore) {
+  void onCallSucceeded(Call call) {
+    hasAnySucceeded = true;
+    Iterator<Suspect> oldest = suspectsById.values().iterator();
+    while (oldest.hasNext() && oldest.next().firstFailureNumber <= call.failureCountAtAdmission) {
       oldest.remove();
     }
   }
 
   /** The breaker has given up, so every message that has failed so far is taken to be bad. */
-  void blameAll() {
-    anySuccess = true;
-    suspects.clear();
+  void treatAllAsBadMessages() {
+    hasAnySucceeded = true;
+    suspectsById.clear();
   }
 
   /** Notes a failed call, and returns whether it may show an outage. */
-  boolean failed(Call call) {
-    long failure = count.incrementAndGet();
-    if (isFirstFailure(call.first) && !call.narrowsDownFailure()) {
+  boolean onCallFailed(Call call) {
+    long failure = failureCount.incrementAndGet();
+    if (isFirstFailure(call.firstMessage) && !call.narrowsDownFailure()) {
       for (InFlightMessage inFlight : call.messages()) {
-        if (suspects.size() < MOST) {
-          suspects.putIfAbsent(inFlight.message.id(), new Suspect(failure));
+        if (suspectsById.size() < MAX_SUSPECTS) {
+          suspectsById.putIfAbsent(inFlight.message.id(), new Suspect(failure));
         }
       }
     }
-    Suspect first = suspects.get(call.first.message.id());
+    Suspect first = suspectsById.get(call.firstMessage.message.id());
     if (first == null) {
-      return !anySuccess || suspects.size() == MOST;
+      return !hasAnySucceeded || suspectsById.size() == MAX_SUSPECTS;
     }
     // Ever smaller calls that begin with the same bad message count once.
-    boolean repeated = first.ledCall && call.narrowsDownFailure();
-    first.ledCall = true;
+    boolean repeated = first.wasFirstInCall && call.narrowsDownFailure();
+    first.wasFirstInCall = true;
     first.failedAlone |= call.size() == 1;
     return !repeated;
   }

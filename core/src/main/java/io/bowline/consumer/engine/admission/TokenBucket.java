@@ -8,62 +8,62 @@ import java.util.concurrent.TimeUnit;
  * period has at most its share of the rate plus one burst. Pure; not thread-safe.
  */
 public final class TokenBucket {
-  private static final double SECOND = TimeUnit.SECONDS.toNanos(1);
+  private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
   /** The burst is the tokens that arrive in this many seconds, but at least 1. */
-  private static final double BURST_SHARE = 0.1;
+  private static final double BURST_SECONDS = 0.1;
 
-  private final double perNano;
-  private final double burst;
+  private final double tokensPerNano;
+  private final double burstTokens;
   private double tokens;
-  private long filledAt;
+  private long lastRefillNanos;
 
   /** Creates a bucket that is full at the given time, in nanoseconds. */
   public TokenBucket(double perSecond, long now) {
-    perNano = perSecond / SECOND;
-    burst = Math.max(1, perSecond * BURST_SHARE);
-    tokens = burst;
-    filledAt = now;
+    tokensPerNano = perSecond / NANOS_PER_SECOND;
+    burstTokens = Math.max(1, perSecond * BURST_SECONDS);
+    tokens = burstTokens;
+    lastRefillNanos = now;
   }
 
-  double burst() {
-    return burst;
+  double burstTokens() {
+    return burstTokens;
   }
 
   /** The time until a call may start, in nanoseconds; 0 if now. */
-  long untilNext(long now) {
-    fill(now);
-    return tokens >= 1 ? 0 : Math.max(1, (long) Math.ceil((1 - tokens) / perNano));
+  long nanosUntilAvailable(long now) {
+    refillTokens(now);
+    return tokens >= 1 ? 0 : Math.max(1, (long) Math.ceil((1 - tokens) / tokensPerNano));
   }
 
   /** How many calls may start now. */
-  int available(long now) {
-    fill(now);
+  int availableTokens(long now) {
+    refillTokens(now);
     return (int) tokens;
   }
 
   /** The time until one more token has arrived, in nanoseconds. */
-  long untilOneMore() {
-    return (long) Math.ceil((1 - tokens % 1) / perNano);
+  long nanosUntilNextToken() {
+    return (long) Math.ceil((1 - tokens % 1) / tokensPerNano);
   }
 
-  /** Takes a token, after {@link #untilNext} was 0. */
-  void take(long now) {
-    fill(now);
+  /** Takes a token, after {@link #nanosUntilAvailable} was 0. */
+  void takeToken(long now) {
+    refillTokens(now);
     tokens -= 1;
   }
 
   /** Returns the token of a call that did not reach the handler. */
-  void giveBack(long now) {
-    fill(now);
-    tokens = Math.min(burst, tokens + 1);
+  void returnToken(long now) {
+    refillTokens(now);
+    tokens = Math.min(burstTokens, tokens + 1);
   }
 
-  private void fill(long now) {
-    long passed = now - filledAt;
+  private void refillTokens(long now) {
+    long passed = now - lastRefillNanos;
     if (passed > 0) {
-      tokens = Math.min(burst, tokens + passed * perNano);
-      filledAt = now;
+      tokens = Math.min(burstTokens, tokens + passed * tokensPerNano);
+      lastRefillNanos = now;
     }
   }
 }

@@ -16,45 +16,49 @@ final class WaitQueue {
   /**
    * A call that waits at the gate.
    *
-   * @param counted whether it is among the {@code gatedKeys} of its lane
+   * @param countsAsGatedKey whether it is among the {@code gatedKeys} of its lane
    */
-  record Waiting(Call call, Consumer<KeyQueue> wake, boolean fresh, boolean counted) {
-    long place() {
-      return call.queue.place;
+  record Waiting(
+      Call call, Consumer<KeyQueue> wakeAction, boolean fresh, boolean countsAsGatedKey) {
+    long placeInWaitQueue() {
+      return call.queue.placeAtGate;
     }
   }
 
-  private final NavigableMap<Long, Waiting> fresh = new TreeMap<>();
-  private final NavigableMap<Long, Waiting> retries = new TreeMap<>();
-  private long places;
+  private final NavigableMap<Long, Waiting> freshCallsByPlace = new TreeMap<>();
+  private final NavigableMap<Long, Waiting> retriedCallsByPlace = new TreeMap<>();
+  private long lastAssignedPlace;
 
   /** Adds the queue of a call: at the end, or where it stood before it was woken. */
   Waiting add(Call call, Consumer<KeyQueue> wake, boolean isFresh) {
-    if (call.queue.place == 0) {
-      call.queue.place = ++places;
+    if (call.queue.placeAtGate == 0) {
+      call.queue.placeAtGate = ++lastAssignedPlace;
     }
-    Waiting waiting = new Waiting(call, wake, isFresh, !call.first.attempts.blocksKey());
-    (waiting.fresh ? fresh : retries).put(waiting.place(), waiting);
-    call.first.lane.gatedKeys.addAndGet(waiting.counted ? 1 : 0);
+    Waiting waiting = new Waiting(call, wake, isFresh, !call.firstMessage.attempts.blocksKey());
+    (waiting.fresh ? freshCallsByPlace : retriedCallsByPlace)
+        .put(waiting.placeInWaitQueue(), waiting);
+    call.firstMessage.lane.gatedKeys.addAndGet(waiting.countsAsGatedKey ? 1 : 0);
     return waiting;
   }
 
   /** Gives a queue that is not in the wait queue a place ahead of all others, for its next call. */
   void reserveFront(KeyQueue queue) {
-    places++;
-    queue.place = -places;
+    lastAssignedPlace++;
+    queue.placeAtGate = -lastAssignedPlace;
   }
 
   void remove(Waiting waiting) {
-    (waiting.fresh ? fresh : retries).remove(waiting.place());
-    waiting.call.first.lane.gatedKeys.addAndGet(waiting.counted ? -1 : 0);
+    (waiting.fresh ? freshCallsByPlace : retriedCallsByPlace).remove(waiting.placeInWaitQueue());
+    waiting.call.firstMessage.lane.gatedKeys.addAndGet(waiting.countsAsGatedKey ? -1 : 0);
   }
 
   /** The call that has waited longest; null if none waits. */
-  @Nullable Waiting first() {
+  @Nullable Waiting longestWaiting() {
     boolean isFresh =
-        !fresh.isEmpty() && (retries.isEmpty() || fresh.firstKey() < retries.firstKey());
-    return value((isFresh ? fresh : retries).firstEntry());
+        !freshCallsByPlace.isEmpty()
+            && (retriedCallsByPlace.isEmpty()
+                || freshCallsByPlace.firstKey() < retriedCallsByPlace.firstKey());
+    return valueOrNull((isFresh ? freshCallsByPlace : retriedCallsByPlace).firstEntry());
   }
 
   /**
@@ -63,14 +67,14 @@ final class WaitQueue {
    *
    * @param newest whether to take the newest message that has not failed, instead of the oldest
    */
-  @Nullable Waiting probe(boolean newest) {
-    if (fresh.isEmpty()) {
-      return value(retries.firstEntry());
+  @Nullable Waiting chooseProbe(boolean newest) {
+    if (freshCallsByPlace.isEmpty()) {
+      return valueOrNull(retriedCallsByPlace.firstEntry());
     }
-    return value(newest ? fresh.lastEntry() : fresh.firstEntry());
+    return valueOrNull(newest ? freshCallsByPlace.lastEntry() : freshCallsByPlace.firstEntry());
   }
 
-  private static @Nullable Waiting value(Map.@Nullable Entry<Long, Waiting> entry) {
+  private static @Nullable Waiting valueOrNull(Map.@Nullable Entry<Long, Waiting> entry) {
     return entry == null ? null : entry.getValue();
   }
 
@@ -78,9 +82,9 @@ final class WaitQueue {
    * The first waiting call whose first message has not failed yet and passes the test; null if
    * there is none.
    */
-  @Nullable Waiting find(Predicate<InFlightMessage> test) {
-    for (Waiting waiting : fresh.values()) {
-      if (test.test(waiting.call.first)) {
+  @Nullable Waiting findFreshCall(Predicate<InFlightMessage> test) {
+    for (Waiting waiting : freshCallsByPlace.values()) {
+      if (test.test(waiting.call.firstMessage)) {
         return waiting;
       }
     }

@@ -23,23 +23,23 @@ import org.slf4j.event.Level;
 public final class BacklogAlarm {
   private static final Logger log = LoggerFactory.getLogger(BacklogAlarm.class);
 
-  private final String who;
+  private final String consumerName;
   private final String topic;
   private final String group;
   private final BacklogPolicy policy;
   private final BacklogLevel level;
   private final BacklogNotifier notifier;
-  private final Teams teams;
-  private final BooleanSupplier growable;
+  private final Teams capacityEstimator;
+  private final BooleanSupplier canTopicGrow;
   private final BacklogRates rates = new BacklogRates();
-  private final OncePerMinute warnings = new OncePerMinute();
-  private int owned;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private int ownedLaneCount;
 
   /**
    * Whether the backlog became high before enough rates were measured, so that advice is still to
    * be logged.
    */
-  private boolean owesAdvice;
+  private boolean isAdvicePending;
 
   /** Estimates who works on the backlog. */
   @FunctionalInterface
@@ -50,31 +50,31 @@ public final class BacklogAlarm {
      * @param owned the lanes of this member alone
      * @param lanes all lanes
      */
-    Team of(int owned, int lanes);
+    Team estimateCapacity(int owned, int lanes);
   }
 
   /**
    * Creates the alarm of one consumer.
    *
-   * @param who names the consumer in the log
-   * @param growable whether the topic can get more lanes
+   * @param consumerName names the consumer in the log
+   * @param canTopicGrow whether the topic can get more lanes
    */
   public BacklogAlarm(
-      String who,
+      String consumerName,
       String topic,
       String group,
       BacklogPolicy policy,
       BacklogNotifier notifier,
-      Teams teams,
-      BooleanSupplier growable) {
-    this.growable = growable;
-    this.who = who;
+      Teams capacityEstimator,
+      BooleanSupplier canTopicGrow) {
+    this.canTopicGrow = canTopicGrow;
+    this.consumerName = consumerName;
     this.topic = topic;
     this.group = group;
     this.policy = policy;
     this.level = new BacklogLevel(policy);
     this.notifier = notifier;
-    this.teams = teams;
+    this.capacityEstimator = capacityEstimator;
   }
 
   /**
@@ -82,27 +82,28 @@ public final class BacklogAlarm {
    *
    * @param nanos the time, by a steady clock
    */
-  void next(BacklogView view, HeldBacklog.Seen seen, long nanos) {
-    if (seen.owned() != owned) {
+  void onMeasurement(BacklogView view, HeldBacklog.Seen seen, long nanos) {
+    if (seen.ownedLaneCount() != ownedLaneCount) {
       rates.restart(); // the rates of this member no longer apply
-      owned = seen.owned();
+      ownedLaneCount = seen.ownedLaneCount();
     }
-    rates.add(new BacklogRates.Sample(nanos, view.messages(), seen.acknowledged(), seen.work()));
+    rates.add(
+        new BacklogRates.Sample(nanos, view.messages(), seen.acknowledgedCount(), seen.work()));
     BacklogLevel.Change change = level.next(view);
     if (change == BacklogLevel.Change.NONE) {
-      if (owesAdvice) {
+      if (isAdvicePending) {
         logLateAdvice(view);
       }
       return;
     }
     boolean high = change == BacklogLevel.Change.ROSE;
-    BacklogAlert alert = new BacklogAlert(topic, group, high, view, advice(view));
-    owesAdvice = high && alert.advice().limit() == BacklogAdvice.Limit.UNKNOWN;
+    BacklogAlert alert = new BacklogAlert(topic, group, high, view, computeAdvice(view));
+    isAdvicePending = high && alert.advice().limit() == BacklogAdvice.Limit.UNKNOWN;
     notifier.notify(alert);
-    log.atLevel(high && warnings.allows("high") ? Level.WARN : Level.INFO)
+    log.atLevel(high && warningThrottle.allows("high") ? Level.WARN : Level.INFO)
         .log(
             "{}: the backlog is {}: {} messages ({}). {}",
-            who,
+            consumerName,
             high ? "high" : "low again",
             view.messages().orElse(0),
             view.quality(),
@@ -110,25 +111,25 @@ public final class BacklogAlarm {
   }
 
   private void logLateAdvice(BacklogView view) {
-    BacklogAdvice advice = advice(view);
+    BacklogAdvice advice = computeAdvice(view);
     if (advice.limit() != BacklogAdvice.Limit.UNKNOWN) {
-      owesAdvice = false;
+      isAdvicePending = false;
       log.warn(
           "{}: the backlog is still high: {} messages ({}). {}",
-          who,
+          consumerName,
           view.messages().orElse(0),
           view.quality(),
           advice.text());
     }
   }
 
-  private BacklogAdvice advice(BacklogView view) {
+  private BacklogAdvice computeAdvice(BacklogView view) {
     return BacklogAdvisor.advise(
         view,
         rates.rates(),
-        teams.of(owned, view.lanes().size()),
+        capacityEstimator.estimateCapacity(ownedLaneCount, view.lanes().size()),
         policy.drainWithin(),
-        Optional.of(topic).filter(any -> growable.getAsBoolean()));
+        Optional.of(topic).filter(any -> canTopicGrow.getAsBoolean()));
   }
 
   /** Ends notifications. */

@@ -24,48 +24,49 @@ import org.slf4j.LoggerFactory;
 public final class BacklogMonitor {
   private static final Logger log = LoggerFactory.getLogger(BacklogMonitor.class);
 
-  private final Question question;
+  private final Question backlogQuery;
   private final Machine machine;
   private final HeldBacklog heldBacklog;
   private final @Nullable BacklogAlarm alarm;
-  private final @Nullable LoadShedder shed;
+  private final @Nullable LoadShedder loadShedder;
   private final SteadyClock clock;
-  private final AtomicBoolean begun = new AtomicBoolean();
-  private volatile double messages = Double.NaN;
-  private volatile BacklogView view =
+  private final AtomicBoolean started = new AtomicBoolean();
+  private volatile double backlogMessages = Double.NaN;
+  private volatile BacklogView latestView =
       BacklogView.unknown(
           "the broker was not asked yet: the first check has started", 0, Optional.empty());
-  private boolean logged;
+  private boolean failureLogged;
 
   /**
    * How the broker is asked for the backlog, and how often.
    *
-   * @param who names the consumer in the log
+   * @param consumerName names the consumer in the log
    * @param period the time from the end of one request to the beginning of the next
    */
-  public record Question(String who, String group, Supplier<Backlog> backlog, Duration period) {}
+  public record Question(
+      String consumerName, String group, Supplier<Backlog> backlog, Duration period) {}
 
   public BacklogMonitor(
-      Question question,
+      Question backlogQuery,
       Machine machine,
       @Nullable BacklogAlarm alarm,
-      @Nullable LoadShedder shed) {
-    this.question = question;
+      @Nullable LoadShedder loadShedder) {
+    this.backlogQuery = backlogQuery;
     this.machine = machine;
     this.clock = machine.clock();
     this.alarm = alarm;
-    this.shed = shed;
+    this.loadShedder = loadShedder;
     this.heldBacklog = new HeldBacklog(alarm != null);
   }
 
   /** The size of the backlog at the last check; not a number if unknown. */
-  public double messages() {
-    return messages;
+  public double backlogMessages() {
+    return backlogMessages;
   }
 
   /** The result of the last check. */
-  public BacklogView view() {
-    return view;
+  public BacklogView latestView() {
+    return latestView;
   }
 
   /** The part of the backlog that is in memory, as the polling thread reports it. */
@@ -74,84 +75,89 @@ public final class BacklogMonitor {
   }
 
   /** Whether an alarm or load shedding needs the checks from the consumer's start. */
-  public boolean isWanted() {
-    return alarm != null || shed != null;
+  public boolean isNeededFromStart() {
+    return alarm != null || loadShedder != null;
   }
 
   /** Starts the checks, until the latch opens; the second call does nothing. */
-  public void begin(CountDownLatch closing) {
-    if (closing.getCount() > 0 && begun.compareAndSet(false, true)) {
-      Runnable watch = () -> run(closing);
-      SafeLogging.run(() -> machine.start(watch, "bowline-backlog-" + question.group));
+  public void startChecks(CountDownLatch closing) {
+    if (closing.getCount() > 0 && started.compareAndSet(false, true)) {
+      Runnable watch = () -> checkUntilClosed(closing);
+      SafeLogging.run(() -> machine.start(watch, "bowline-backlog-" + backlogQuery.group));
     }
   }
 
   /** Checks at each interval, until the latch opens. */
-  void run(CountDownLatch closing) {
+  void checkUntilClosed(CountDownLatch closing) {
     try {
       do {
-        measure(closing);
-      } while (!machine.await(closing, question.period));
+        measureBacklog(closing);
+      } while (!machine.await(closing, backlogQuery.period));
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();
     } finally {
-      end();
+      onConsumerClosed();
     }
   }
 
-  private void end() {
-    messages = Double.NaN;
-    view = BacklogView.unknown("the consumer is closed", 0, Optional.empty());
+  private void onConsumerClosed() {
+    backlogMessages = Double.NaN;
+    latestView = BacklogView.unknown("the consumer is closed", 0, Optional.empty());
     if (alarm != null) {
       alarm.close();
     }
   }
 
-  private void measure(CountDownLatch closing) {
-    HeldBacklog.Seen seen = heldBacklog.seen(); // before asking the broker, to count nothing twice
+  private void measureBacklog(CountDownLatch closing) {
+    HeldBacklog.Seen seen =
+        heldBacklog.snapshot(); // before asking the broker, to count nothing twice
     Backlog answer = null;
     try {
-      answer = question.backlog.get();
-      logged = false;
+      answer = backlogQuery.backlog.get();
+      failureLogged = false;
     } catch (RuntimeException | Error failure) { // only the metric is affected
       if (closing.getCount() > 0) {
-        warn(failure);
+        logFailureOnce(failure);
       }
       String trouble = failure.getClass().getName() + ": " + failure.getMessage();
-      view = BacklogView.unknown(trouble, seen.held(), Optional.of(clock.instant()));
+      latestView =
+          BacklogView.unknown(trouble, seen.heldMessageCount(), Optional.of(clock.instant()));
     }
-    messages = answer == null ? Double.NaN : answer.messages();
+    backlogMessages = answer == null ? Double.NaN : answer.messages();
     if (answer != null) {
-      view = BacklogView.joined(answer, seen.lanes(), clock.instant());
+      latestView = BacklogView.joined(answer, seen.lanes(), clock.instant());
     }
     if (closing.getCount() > 0) {
-      judge(view, seen);
+      updateShedderAndAlarm(latestView, seen);
     }
   }
 
-  private void judge(BacklogView now, HeldBacklog.Seen seen) {
+  private void updateShedderAndAlarm(BacklogView now, HeldBacklog.Seen seen) {
     try {
-      if (shed != null) {
-        shed.next(now);
+      if (loadShedder != null) {
+        loadShedder.onMeasurement(now);
       }
       if (alarm != null) {
-        alarm.next(now, seen, clock.nanos());
+        alarm.onMeasurement(now, seen, clock.nanos());
       }
     } catch (RuntimeException | Error failure) { // the next check is not affected
-      log.error("{}: evaluating the backlog failed; the next check follows", question.who, failure);
+      log.error(
+          "{}: evaluating the backlog failed; the next check follows",
+          backlogQuery.consumerName,
+          failure);
     }
   }
 
   /** Logs a failure once, until the backlog is known again. */
-  private void warn(Throwable failure) {
-    if (!logged) {
+  private void logFailureOnce(Throwable failure) {
+    if (!failureLogged) {
       log.warn(
           "{}: the backlog is unknown; retried every {}: {}",
-          question.who,
-          question.period,
+          backlogQuery.consumerName,
+          backlogQuery.period,
           failure.getMessage());
     }
-    logged = true;
-    log.debug("{}: the backlog is unknown", question.who, failure);
+    failureLogged = true;
+    log.debug("{}: the backlog is unknown", backlogQuery.consumerName, failure);
   }
 }

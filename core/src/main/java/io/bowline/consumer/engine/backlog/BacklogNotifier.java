@@ -20,8 +20,8 @@ public final class BacklogNotifier {
   private final Machine machine;
   private boolean running;
   private boolean closed;
-  private @Nullable BacklogAlert waiting;
-  private @Nullable Thread caller;
+  private @Nullable BacklogAlert pendingAlert;
+  private @Nullable Thread listenerThread;
 
   public BacklogNotifier(BacklogListener listener, Machine machine) {
     this.listener = listener;
@@ -33,27 +33,27 @@ public final class BacklogNotifier {
       return;
     }
     if (running) {
-      waiting = waiting == null ? alert : null;
+      pendingAlert = pendingAlert == null ? alert : null;
       return;
     }
     running = true;
     try {
-      machine.start(() -> run(alert), "bowline-backlog-listener-" + alert.group());
+      machine.start(() -> deliverAlerts(alert), "bowline-backlog-listener-" + alert.group());
     } catch (RuntimeException | Error noThread) {
       running = false;
       log.warn("The backlog listener could not be called with {}", alert, noThread);
     }
   }
 
-  private void run(BacklogAlert first) {
-    for (BacklogAlert next = first; next != null; next = next()) {
-      call(next);
+  private void deliverAlerts(BacklogAlert first) {
+    for (BacklogAlert next = first; next != null; next = takePendingAlert()) {
+      callListener(next);
     }
   }
 
-  private void call(BacklogAlert alert) {
+  private void callListener(BacklogAlert alert) {
     try {
-      if (mayCall()) {
+      if (tryBeginCall()) {
         listener.onBacklog(alert);
       }
     } catch (RuntimeException | Error failure) {
@@ -61,24 +61,24 @@ public final class BacklogNotifier {
     }
   }
 
-  private synchronized boolean mayCall() {
-    caller = Thread.currentThread();
+  private synchronized boolean tryBeginCall() {
+    listenerThread = Thread.currentThread();
     return !closed;
   }
 
-  private synchronized @Nullable BacklogAlert next() {
-    BacklogAlert next = closed ? null : waiting;
-    waiting = null;
+  private synchronized @Nullable BacklogAlert takePendingAlert() {
+    BacklogAlert next = closed ? null : pendingAlert;
+    pendingAlert = null;
     running = next != null;
-    caller = null;
+    listenerThread = null;
     return next;
   }
 
   /** Ends notifications, and interrupts a running call. */
   synchronized void close() {
     closed = true;
-    if (caller != null && caller != Thread.currentThread()) {
-      caller.interrupt();
+    if (listenerThread != null && listenerThread != Thread.currentThread()) {
+      listenerThread.interrupt();
     }
   }
 }

@@ -16,21 +16,22 @@ import java.util.Map;
  */
 public final class HeldBacklog {
   /** The most messages whose keys are counted, so that a check stays short. */
-  private static final int MAX_SCANNED = 10_000;
+  private static final int MAX_SCANNED_MESSAGES = 10_000;
 
-  private final boolean counts;
-  private volatile Seen seen = new Seen(Map.of(), 0, 0, WorkSum.ZERO);
-  private long settledBefore;
+  private final boolean measuresWork;
+  private volatile Seen snapshot = new Seen(Map.of(), 0, 0, WorkSum.ZERO);
+  private long previousSettledCount;
 
   /**
    * The state at one check.
    *
    * @param lanes what is held, by lane
-   * @param owned how many lanes only this member has; 0 if unknown
-   * @param acknowledged how many messages were acknowledged since the start
+   * @param ownedLaneCount how many lanes only this member has; 0 if unknown
+   * @param acknowledgedCount how many messages were acknowledged since the start
    */
-  record Seen(Map<Integer, HeldLane> lanes, int owned, long acknowledged, WorkSum work) {
-    int held() {
+  record Seen(
+      Map<Integer, HeldLane> lanes, int ownedLaneCount, long acknowledgedCount, WorkSum work) {
+    int heldMessageCount() {
       return lanes.values().stream().mapToInt(HeldLane::messages).sum();
     }
   }
@@ -38,10 +39,10 @@ public final class HeldBacklog {
   /**
    * Starts with nothing held.
    *
-   * @param counts whether running handlers and keys are counted
+   * @param measuresWork whether running handlers and keys are counted
    */
-  HeldBacklog(boolean counts) {
-    this.counts = counts;
+  HeldBacklog(boolean measuresWork) {
+    this.measuresWork = measuresWork;
   }
 
   /**
@@ -51,27 +52,29 @@ public final class HeldBacklog {
    */
   public void update(HeldMessages held, int owned, long settled) {
     Map<Integer, HeldLane> lanes = new HashMap<>();
-    for (LaneMessages lane : held.all()) {
-      lanes.put(lane.lane, new HeldLane(lane.messages, OldestMessageAge.bornAt(lane.oldest())));
+    for (LaneMessages lane : held.allLanes()) {
+      lanes.put(
+          lane.lane,
+          new HeldLane(lane.messageCount, OldestMessageAge.createdAtMillis(lane.oldest())));
     }
-    Seen last = seen;
-    long fresh = settled < settledBefore ? settled : settled - settledBefore;
-    settledBefore = settled;
-    WorkSum work = counts ? counted(held, last.work) : last.work;
-    seen = new Seen(lanes, owned, last.acknowledged + fresh, work);
+    Seen last = snapshot;
+    long fresh = settled < previousSettledCount ? settled : settled - previousSettledCount;
+    previousSettledCount = settled;
+    WorkSum work = measuresWork ? addWorkSample(held, last.work) : last.work;
+    snapshot = new Seen(lanes, owned, last.acknowledgedCount + fresh, work);
   }
 
-  private static WorkSum counted(HeldMessages held, WorkSum before) {
+  private static WorkSum addWorkSample(HeldMessages held, WorkSum before) {
     Map<String, Integer> keys = new HashMap<>();
     int running = 0;
     int looked = 0;
     int unkeyed = 0;
     int most = 0;
-    for (LaneMessages lane : held.all()) {
-      running += lane.running();
+    for (LaneMessages lane : held.allLanes()) {
+      running += lane.runningCount();
       for (InFlightMessage inFlight = lane.oldest();
-          inFlight != null && looked < MAX_SCANNED;
-          inFlight = inFlight.next) {
+          inFlight != null && looked < MAX_SCANNED_MESSAGES;
+          inFlight = inFlight.nextInLane) {
         looked++;
         String key = inFlight.delivery.orderKey();
         if (key == null) {
@@ -85,7 +88,7 @@ public final class HeldBacklog {
   }
 
   /** The state at the last check. */
-  Seen seen() {
-    return seen;
+  Seen snapshot() {
+    return snapshot;
   }
 }

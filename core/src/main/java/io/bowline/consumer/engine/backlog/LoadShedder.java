@@ -23,84 +23,89 @@ import org.slf4j.LoggerFactory;
 public final class LoadShedder {
   private static final Logger log = LoggerFactory.getLogger(LoadShedder.class);
 
-  private final String who;
-  private final Predicate<Received> choice;
-  private final DeadLetterSender parking;
+  private final String consumerName;
+  private final Predicate<Received> shedPredicate;
+  private final DeadLetterSender parkingSender;
   private final BacklogLevel level;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** The reason for diverting; null while nothing is diverted. */
-  private volatile @Nullable String why;
+  private volatile @Nullable String shedReason;
 
   /**
    * Creates a shedder that diverts nothing yet.
    *
-   * @param who names the consumer in the log
-   * @param choice whether a message can wait; user code
+   * @param consumerName names the consumer in the log
+   * @param shedPredicate whether a message can wait; user code
    * @param level confined to the thread of {@link BacklogMonitor}
    */
   public LoadShedder(
-      String who, Predicate<Received> choice, DeadLetterSender parking, BacklogLevel level) {
-    this.who = who;
-    this.choice = choice;
-    this.parking = parking;
+      String consumerName,
+      Predicate<Received> shedPredicate,
+      DeadLetterSender parkingSender,
+      BacklogLevel level) {
+    this.consumerName = consumerName;
+    this.shedPredicate = shedPredicate;
+    this.parkingSender = parkingSender;
     this.level = level;
   }
 
   /** The sender of the copies for the parking topic. */
-  public DeadLetterSender parking() {
-    return parking;
+  public DeadLetterSender parkingSender() {
+    return parkingSender;
   }
 
   /** Switches shedding on or off by a new measurement of the backlog. */
-  void next(BacklogView view) {
+  void onMeasurement(BacklogView view) {
     level.next(view);
-    boolean was = why != null;
+    boolean was = shedReason != null;
     boolean is = level.isSurelyHigh();
     if (is && view.isKnown()) {
-      why = view.messages().orElse(0) + " messages (" + view.quality() + ") were left";
+      shedReason = view.messages().orElse(0) + " messages (" + view.quality() + ") were left";
     } else if (!is) {
-      why = null;
+      shedReason = null;
     }
     if (was != is) {
-      logSwitch(is, view);
+      logSheddingChange(is, view);
     }
   }
 
-  private void logSwitch(boolean on, BacklogView view) {
+  private void logSheddingChange(boolean on, BacklogView view) {
     if (!on) {
-      log.info("{} stopped diverting messages", who);
-    } else if (warnings.allows("on")) {
+      log.info("{} stopped diverting messages", consumerName);
+    } else if (warningThrottle.allows("on")) {
       log.warn(
           "{} diverts messages that can wait to {}, since the backlog is {} messages ({}). Replay"
               + " them when it is low again. Logged at most once a minute",
-          who,
-          parking.topic(),
+          consumerName,
+          parkingSender.topic(),
           view.messages().orElse(0),
           view.quality());
     }
   }
 
   /** Whether the message is diverted. */
-  boolean wants(InFlightMessage inFlight) {
-    if (inFlight.shedding == InFlightMessage.Shedding.NOT_YET
-        && why != null
+  boolean shouldShed(InFlightMessage inFlight) {
+    if (inFlight.shedDecision == InFlightMessage.Shedding.NOT_YET
+        && shedReason != null
         && inFlight.attempts.failedCalls() == 0) {
-      inFlight.shedding =
-          isChosen(inFlight) ? InFlightMessage.Shedding.SHED : InFlightMessage.Shedding.KEPT;
+      inFlight.shedDecision =
+          matchesShedPredicate(inFlight)
+              ? InFlightMessage.Shedding.SHED
+              : InFlightMessage.Shedding.KEPT;
     }
-    return inFlight.shedding == InFlightMessage.Shedding.SHED;
+    return inFlight.shedDecision == InFlightMessage.Shedding.SHED;
   }
 
-  private boolean isChosen(InFlightMessage inFlight) {
+  private boolean matchesShedPredicate(InFlightMessage inFlight) {
     try {
-      return choice.test(inFlight.attempt());
+      return shedPredicate.test(inFlight.atNextAttempt());
     } catch (RuntimeException | Error broken) { // the predicate is user code
-      if (warnings.allows("choice")) {
+      if (warningThrottle.allows("choice")) {
         log.warn(
             "The function that chooses messages to divert failed on {}, which is handled. Logged at"
                 + " most once a minute",
-            inFlight.about(),
+            inFlight.describeForLog(),
             broken);
       }
       return false;
@@ -108,19 +113,20 @@ public final class LoadShedder {
   }
 
   /** Sends the copy of a message. */
-  CompletableFuture<Receipt> send(InFlightMessage inFlight) {
-    String now = why;
-    return parking.send(inFlight, new MessageShed(now == null ? "the backlog was high" : now));
+  CompletableFuture<Receipt> sendToParkingTopic(InFlightMessage inFlight) {
+    String now = shedReason;
+    return parkingSender.send(
+        inFlight, new MessageShed(now == null ? "the backlog was high" : now));
   }
 
   /** Logs a copy that was not confirmed. */
-  void refused(InFlightMessage inFlight, Throwable failure) {
-    if (warnings.allows("unconfirmed")) {
+  void logUnconfirmedCopy(InFlightMessage inFlight, Throwable failure) {
+    if (warningThrottle.allows("unconfirmed")) {
       log.warn(
           "{} was not diverted but is handled, since its copy was not confirmed by {}. Logged at"
               + " most once a minute",
-          inFlight.about(),
-          parking.topic(),
+          inFlight.describeForLog(),
+          parkingSender.topic(),
           failure);
     }
   }

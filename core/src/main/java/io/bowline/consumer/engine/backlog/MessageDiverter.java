@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * If the copy is not confirmed, the handler processes the original. Thread-safe.
  */
 public final class MessageDiverter implements Diversion {
-  private final LoadShedder shed;
+  private final LoadShedder loadShedder;
   private final Gate gate;
   private final QueueSteps steps;
 
-  public MessageDiverter(LoadShedder shed, Gate gate, QueueSteps steps) {
-    this.shed = shed;
+  public MessageDiverter(LoadShedder loadShedder, Gate gate, QueueSteps steps) {
+    this.loadShedder = loadShedder;
     this.gate = gate;
     this.steps = steps;
   }
@@ -30,29 +30,33 @@ public final class MessageDiverter implements Diversion {
    * paused.
    */
   @Override
-  public boolean wants(InFlightMessage front) {
-    return front.source.isBroker() && !gate.isPaused() && shed.wants(front);
+  public boolean shouldDivert(InFlightMessage front) {
+    return front.source.isBroker() && !gate.isPaused() && loadShedder.shouldShed(front);
   }
 
   @Override
-  public void take(KeyQueue queue, InFlightMessage inFlight) {
-    if (inFlight.begin()) {
-      steps.whenSent(queue, shed.send(inFlight), refused -> sent(queue, inFlight, refused));
+  public void divert(KeyQueue queue, InFlightMessage inFlight) {
+    if (inFlight.tryBeginWork()) {
+      steps.whenSent(
+          queue,
+          loadShedder.sendToParkingTopic(inFlight),
+          refused -> onCopyCompleted(queue, inFlight, refused));
     } else {
-      steps.drop(queue);
+      steps.dropFront(queue);
     }
   }
 
-  private void sent(KeyQueue queue, InFlightMessage inFlight, @Nullable Throwable refused) {
+  private void onCopyCompleted(
+      KeyQueue queue, InFlightMessage inFlight, @Nullable Throwable refused) {
     if (refused == null) {
       inFlight.finish(Ending.SHED);
     } else {
-      inFlight.shedding = InFlightMessage.Shedding.KEPT;
-      inFlight.end();
+      inFlight.shedDecision = InFlightMessage.Shedding.KEPT;
+      inFlight.endWork();
     }
     steps.schedule(queue);
     if (refused != null) {
-      SafeLogging.run(() -> shed.refused(inFlight, refused));
+      SafeLogging.run(() -> loadShedder.logUnconfirmedCopy(inFlight, refused));
     }
   }
 }

@@ -33,13 +33,13 @@ import org.slf4j.LoggerFactory;
 public final class BatchesAcrossKeys implements Batching {
   private static final Logger log = LoggerFactory.getLogger(BatchesAcrossKeys.class);
 
-  private final int most;
+  private final int maxBatchSize;
   private final QueueSteps steps;
   private final Diversions diversions;
   private final Gate gate;
-  private final EarlierDeliveries earlier;
-  private final PostponedBatches postponed;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final EarlierDeliveries earlierDeliveries;
+  private final PostponedBatches postponedBatches;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * Creates the batching of one consumer.
@@ -47,40 +47,40 @@ public final class BatchesAcrossKeys implements Batching {
    * @param backOff gives the wait after a number of deferrals in a row
    */
   public BatchesAcrossKeys(
-      int most,
+      int maxBatchSize,
       QueueSteps steps,
       Diversions diversions,
       Gate gate,
-      EarlierDeliveries earlier,
+      EarlierDeliveries earlierDeliveries,
       IntFunction<Duration> backOff) {
-    this.most = most;
+    this.maxBatchSize = maxBatchSize;
     this.steps = steps;
     this.diversions = diversions;
     this.gate = gate;
-    this.earlier = earlier;
-    this.postponed = new PostponedBatches(steps, backOff);
+    this.earlierDeliveries = earlierDeliveries;
+    this.postponedBatches = new PostponedBatches(steps, backOff);
   }
 
   /**
    * The largest batch that the message may be in. A message that was processed before its lane was
    * lost stays alone, and is then skipped.
    */
-  private int limit(InFlightMessage message) {
+  private int batchLimitOf(InFlightMessage message) {
     if (message.attempts.failedCalls() > 0
         || message.attempts.deferrals() > 0
-        || earlier.wasHandled(message.delivery)) {
+        || earlierDeliveries.wasHandled(message.delivery)) {
       return 1;
     }
-    return message.attempts.callLimit() > 0 ? message.attempts.callLimit() : most;
+    return message.attempts.batchSizeLimit() > 0 ? message.attempts.batchSizeLimit() : maxBatchSize;
   }
 
   @Override
-  public void fill(Call call) {
-    int limit = limit(call.first);
+  public void fillBatch(Call call) {
+    int limit = batchLimitOf(call.firstMessage);
     if (limit == 1) {
       return;
     }
-    List<InFlightMessage> own = part(call, call.queue, limit);
+    List<InFlightMessage> own = messagesThatFit(call, call.queue, limit);
     call.add(call.queue, own.subList(1, own.size()));
     // Diverting a message may block, and this call is already admitted. So queues that are to
     // be diverted are put back, and run next.
@@ -89,120 +89,121 @@ public final class BatchesAcrossKeys implements Batching {
       addOtherQueues(call, limit, diverted);
     } finally {
       for (int i = diverted.size() - 1; i >= 0; i--) {
-        steps.ready().putBack(diverted.get(i), call.first.lane);
+        steps.readyKeys().putBack(diverted.get(i), call.firstMessage.lane);
       }
     }
   }
 
   private void addOtherQueues(Call call, int limit, List<KeyQueue> diverted) {
-    LaneMessages lane = call.first.lane;
+    LaneMessages lane = call.firstMessage.lane;
     boolean more = true;
     // Keys that wait at the gate have waited longest, and need no permit of their own.
     while (more && call.size() < limit && lane.gatedKeys.get() > 0) {
-      KeyQueue next = gate.takeWaiting(front -> fits(call, front));
-      more = next != null && offer(call, next, limit, true, diverted);
+      KeyQueue next = gate.takeWaiting(front -> fitsInCall(call, front));
+      more = next != null && offerQueueToCall(call, next, limit, true, diverted);
     }
     more = true;
     while (more && call.size() < limit) {
-      KeyQueue next = steps.ready().takeMore(lane, call.queue.takenAsFailing);
-      more = next != null && offer(call, next, limit, false, diverted);
+      KeyQueue next = steps.readyKeys().takeForSameCall(lane, call.queue.takenAsFailing);
+      more = next != null && offerQueueToCall(call, next, limit, false, diverted);
     }
   }
 
   /** Adds the queue to the call, or passes it on; returns whether to look for further ones. */
-  private boolean offer(
+  private boolean offerQueueToCall(
       Call call, KeyQueue next, int limit, boolean fromGate, List<KeyQueue> diverted) {
     try {
       InFlightMessage front = steps.scheduler().front(next);
       if (front != null && front.isDone()) {
-        front = steps.scheduler().next(next);
+        front = steps.scheduler().advanceToNextMessage(next);
       }
       if (front == null) {
         return true;
       }
       // A queue that does not fit, or fills a batch by itself, leads the next one of the lane.
-      if (!fromGate && (!fits(call, front) || next.length >= most)) {
-        steps.ready().putBack(next, call.first.lane);
+      if (!fromGate && (!fitsInCall(call, front) || next.length >= maxBatchSize)) {
+        steps.readyKeys().putBack(next, call.firstMessage.lane);
         return false;
       }
-      if (diversions.keepOut(front)) {
+      if (diversions.mustStayOutOfBatch(front)) {
         diverted.add(next);
       } else {
-        call.add(next, part(call, next, limit - call.size()));
+        call.add(next, messagesThatFit(call, next, limit - call.size()));
       }
       return true;
     } catch (Throwable broken) {
-      if (steps.restored(next, broken)) {
+      if (steps.recoverQueue(next, broken)) {
         steps.schedule(next);
       }
       return false;
     }
   }
 
-  private boolean fits(Call call, InFlightMessage message) {
-    return message.lane == call.first.lane
-        && message.attempts.callLimit() == call.first.attempts.callLimit()
-        && limit(message) > 1;
+  private boolean fitsInCall(Call call, InFlightMessage message) {
+    return message.lane == call.firstMessage.lane
+        && message.attempts.batchSizeLimit() == call.firstMessage.attempts.batchSizeLimit()
+        && batchLimitOf(message) > 1;
   }
 
   /** The front of a queue, and the messages behind it that fit too. */
-  private List<InFlightMessage> part(Call call, KeyQueue queue, int room) {
-    List<InFlightMessage> first = steps.scheduler().first(queue, room, Long.MAX_VALUE);
+  private List<InFlightMessage> messagesThatFit(Call call, KeyQueue queue, int room) {
+    List<InFlightMessage> first = steps.scheduler().peekFirstMessages(queue, room, Long.MAX_VALUE);
     int size = 1;
     while (size < first.size()
-        && fits(call, first.get(size))
-        && !diversions.keepOut(first.get(size))) {
+        && fitsInCall(call, first.get(size))
+        && !diversions.mustStayOutOfBatch(first.get(size))) {
       size++;
     }
     return first.subList(0, size);
   }
 
   @Override
-  public void succeeded() {
-    postponed.anySucceeded();
+  public void onCallSucceeded() {
+    postponedBatches.onAnyCallSucceeded();
   }
 
   @Override
-  public boolean failed(Call call, Throwable failure, boolean counts) {
+  public boolean tryHandleFailure(Call call, Throwable failure, boolean counts) {
     boolean mayWait =
         (failure instanceof Postponed || failure instanceof Deferral)
             && counts
-            && call.first.source.isBroker()
-            && limit(call.first) > 1;
-    boolean waits = mayWait && postponed.showsOutage();
+            && call.firstMessage.source.isBroker()
+            && batchLimitOf(call.firstMessage) > 1;
+    boolean waits = mayWait && postponedBatches.countAndCheckForOutage();
     if (call.size() == 1 && !waits) {
       return false;
     }
-    List<KeyQueue> queues = new ArrayList<>(call.joined());
+    List<KeyQueue> queues = new ArrayList<>(call.joinedQueues());
     queues.add(0, call.queue);
-    queues.forEach(queue -> queue.callEnded(false));
-    call.first.end();
+    queues.forEach(queue -> queue.onCallEnded(false));
+    call.firstMessage.endWork();
     if (waits) {
-      postponed.add(queues);
+      postponedBatches.addBatch(queues);
     } else {
       // A batch in which one message may have crashed a process is not tried in halves.
       int half = failure instanceof AttemptsExhausted ? 1 : (call.size() + 1) / 2;
       if (counts) {
-        call.messages().forEach(message -> message.attempts.limitCallsTo(half));
+        call.messages().forEach(message -> message.attempts.limitBatchSizeTo(half));
       }
-      steps.ready().add(queues);
+      steps.readyKeys().add(queues);
     }
     if (queues.size() > 1) {
-      call.joined().clear();
+      call.joinedQueues().clear();
     }
     if (counts) {
-      SafeLogging.run(() -> warn(call, waits ? "after a back-off" : "in smaller batches", failure));
+      SafeLogging.run(
+          () -> logBatchFailure(call, waits ? "after a back-off" : "in smaller batches", failure));
     }
     return true;
   }
 
-  private void warn(Call call, String how, Throwable failure) {
-    if (warnings.allows(how + failure.getClass().getName())) {
+  private void logBatchFailure(Call call, String how, Throwable failure) {
+    if (warningThrottle.allows(how + failure.getClass().getName())) {
       log.warn(
           "A batch of {}, the first one {}, failed: they are handled again {}, without"
               + " using up attempts. Logged at most once a minute",
           Plural.of(call.size(), "message"),
-          call.first.about(),
+          call.firstMessage.describeForLog(),
           how,
           failure);
     }

@@ -26,87 +26,96 @@ import org.slf4j.event.Level;
 public final class BatchesOfOneKey implements Batching {
   private static final Logger log = LoggerFactory.getLogger(BatchesOfOneKey.class);
 
-  private final int most;
+  private final int maxBatchSize;
   private final QueueSteps steps;
   private final Diversions diversions;
-  private final FailureHandler failures;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final FailureHandler failureHandler;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   public BatchesOfOneKey(
-      int most, QueueSteps steps, Diversions diversions, FailureHandler failures) {
-    this.most = most;
+      int maxBatchSize, QueueSteps steps, Diversions diversions, FailureHandler failureHandler) {
+    this.maxBatchSize = maxBatchSize;
     this.steps = steps;
     this.diversions = diversions;
-    this.failures = failures;
+    this.failureHandler = failureHandler;
   }
 
   @Override
-  public void fill(Call call) {
+  public void fillBatch(Call call) {
     call.add(
         call.queue,
-        steps.scheduler().first(call.queue, limit(call.first), Long.MAX_VALUE).stream()
+        steps
+            .scheduler()
+            .peekFirstMessages(call.queue, batchLimitOf(call.firstMessage), Long.MAX_VALUE)
+            .stream()
             .skip(1)
             .takeWhile(
                 next ->
-                    Objects.equals(next.delivery.orderKey(), call.first.delivery.orderKey())
-                        && next.attempts.callLimit() == call.first.attempts.callLimit()
-                        && limit(next) > 1
-                        && !diversions.keepOut(next))
+                    Objects.equals(next.delivery.orderKey(), call.firstMessage.delivery.orderKey())
+                        && next.attempts.batchSizeLimit()
+                            == call.firstMessage.attempts.batchSizeLimit()
+                        && batchLimitOf(next) > 1
+                        && !diversions.mustStayOutOfBatch(next))
             .toList());
   }
 
   /**
    * The largest batch that the message may be in. A message that has failed alone is retried alone.
    */
-  private int limit(InFlightMessage message) {
-    return message.attempts.callLimit() > 0
-        ? message.attempts.callLimit()
-        : message.attempts.failedCalls() > 0 ? 1 : most;
+  private int batchLimitOf(InFlightMessage message) {
+    return message.attempts.batchSizeLimit() > 0
+        ? message.attempts.batchSizeLimit()
+        : message.attempts.failedCalls() > 0 ? 1 : maxBatchSize;
   }
 
   @Override
-  public boolean failed(Call call, Throwable failure, boolean counts) {
+  public boolean tryHandleFailure(Call call, Throwable failure, boolean counts) {
     if (call.size() == 1) {
       return false;
     }
-    boolean deferred = Deferral.isAny(failure);
+    boolean deferred = Deferral.isDeferral(failure);
     for (InFlightMessage message : call.messages()) {
-      message.attempts.limitCallsTo(call.size());
-      if (message != call.first) {
-        message.attempts.failedBehindAnother(counts && !deferred);
+      message.attempts.limitBatchSizeTo(call.size());
+      if (message != call.firstMessage) {
+        message.attempts.recordSharedFailure(counts && !deferred);
       } else if (deferred) {
-        message.attempts.deferred(failure);
+        message.attempts.recordDeferral(failure);
       } else {
-        message.attempts.failed(failure, counts);
+        message.attempts.recordFailure(failure, counts);
       }
     }
     Optional<Duration> delay =
         counts || deferred
-            ? failures.backOffInMemory(call.first, failure)
+            ? failureHandler.backOffInMemory(call.firstMessage, failure)
             : Optional.of(Duration.ZERO);
     // A batch in which one message may have crashed a process is not retried as a batch.
     if (delay.isEmpty() || failure instanceof AttemptsExhausted) {
       call.messages().forEach(message -> message.attempts.continueAlone());
-      call.first.end();
+      call.firstMessage.endWork();
       steps.schedule(call.queue);
-      SafeLogging.run(() -> log(true, call, "its messages are processed one by one", failure));
+      SafeLogging.run(
+          () -> logBatchFailure(true, call, "its messages are processed one by one", failure));
     } else {
-      steps.pause(call.queue, call.first, delay.get());
+      steps.pause(call.queue, call.firstMessage, delay.get());
       SafeLogging.run(
           () ->
-              log(deferred, call, "it is tried again in " + Durations.words(delay.get()), failure));
+              logBatchFailure(
+                  deferred,
+                  call,
+                  "it is tried again in " + Durations.format(delay.get()),
+                  failure));
     }
     return true;
   }
 
-  private void log(boolean notable, Call call, String next, Throwable failure) {
-    boolean warns = notable && warnings.allows(failure.getClass().getName());
+  private void logBatchFailure(boolean notable, Call call, String next, Throwable failure) {
+    boolean warns = notable && warningThrottle.allows(failure.getClass().getName());
     log.atLevel(warns ? Level.WARN : Level.DEBUG)
         .setCause(failure)
         .log(
             "A batch of {} messages, the first one {}, failed: {}{}",
             call.size(),
-            call.first.about(),
+            call.firstMessage.describeForLog(),
             next,
             warns ? ". Logged at most once a minute" : "");
   }

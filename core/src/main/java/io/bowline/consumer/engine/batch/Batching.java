@@ -6,10 +6,10 @@ import io.bowline.consumer.engine.held.Call;
 /** How calls get more than one message, and what follows when such a call fails. Thread-safe. */
 public interface Batching {
   /** Adds messages to a call that was admitted. */
-  void fill(Call call);
+  void fillBatch(Call call);
 
   /** The handler has succeeded. */
-  default void succeeded() {}
+  default void onCallSucceeded() {}
 
   /**
    * Arranges what follows a failed call.
@@ -18,5 +18,5 @@ public interface Batching {
    * @return whether it has taken over the queues; if not, the call has one message, whose failure
    *     is treated as with any handler
    */
-  boolean failed(Call call, Throwable failure, boolean counts);
+  boolean tryHandleFailure(Call call, Throwable failure, boolean counts);
 }

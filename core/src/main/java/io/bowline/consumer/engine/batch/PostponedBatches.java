@@ -20,10 +20,10 @@ import java.util.function.IntFunction;
  */
 final class PostponedBatches {
   /** So many batches are postponed without a success in between before it counts as an outage. */
-  private static final int TOLERATED = 8;
+  private static final int POSTPONEMENTS_BEFORE_OUTAGE = 8;
 
   /** How many messages are tried alone in each back-off. */
-  private static final int PROBES = 2;
+  private static final int PROBES_PER_BACKOFF = 2;
 
   private final QueueSteps steps;
   private final IntFunction<Duration> backOff;
@@ -31,17 +31,17 @@ final class PostponedBatches {
   /**
    * The queues that wait for the end of the back-off; no more than there are messages in memory.
    */
-  private final List<Paused> paused = new ArrayList<>();
+  private final List<Paused> pausedQueues = new ArrayList<>();
 
-  private int batches;
-  private int tolerated = TOLERATED;
-  private int backOffs;
-  private int probes;
+  private int waitingBatchCount;
+  private int toleratedPostponementsLeft = POSTPONEMENTS_BEFORE_OUTAGE;
+  private int consecutiveBackoffs;
+  private int probesLeft;
 
   /** Counts releases, so that the timer of an earlier back-off has no effect. */
-  private long releases;
+  private long releaseCount;
 
-  private record Paused(KeyQueue queue, int pause) {}
+  private record Paused(KeyQueue queue, int pauseNumber) {}
 
   PostponedBatches(QueueSteps steps, IntFunction<Duration> backOff) {
     this.steps = steps;
@@ -49,34 +49,34 @@ final class PostponedBatches {
   }
 
   /** Notes that a batch was postponed, and returns whether it should wait here. */
-  synchronized boolean showsOutage() {
-    if (tolerated == 0) {
+  synchronized boolean countAndCheckForOutage() {
+    if (toleratedPostponementsLeft == 0) {
       return true;
     }
-    tolerated--;
+    toleratedPostponementsLeft--;
     return false;
   }
 
   /** Takes over the queues of a batch. */
-  synchronized void add(List<KeyQueue> queues) {
-    if (batches == 0) {
-      long release = releases;
-      steps.threads().after(backOff.apply(++backOffs), () -> backOffEnded(release));
-      probes = PROBES;
+  synchronized void addBatch(List<KeyQueue> queues) {
+    if (waitingBatchCount == 0) {
+      long release = releaseCount;
+      steps.threads().runAfter(backOff.apply(++consecutiveBackoffs), () -> onBackoffEnded(release));
+      probesLeft = PROBES_PER_BACKOFF;
     }
-    batches++;
+    waitingBatchCount++;
     for (int i = 0; i < queues.size(); i++) {
       KeyQueue queue = queues.get(i);
       boolean atAnEnd = i == 0 || i == queues.size() - 1; // neighbours often fail for one reason
-      steps.take(queue, () -> add(queue, atAnEnd && probes > 0));
+      steps.runStep(queue, () -> pauseOrProbe(queue, atAnEnd && probesLeft > 0));
     }
   }
 
-  private void add(KeyQueue queue, boolean asProbe) {
+  private void pauseOrProbe(KeyQueue queue, boolean asProbe) {
     InFlightMessage front = Objects.requireNonNull(steps.scheduler().front(queue));
     if (asProbe) {
-      probes--;
-      front.attempts.limitCallsTo(1);
+      probesLeft--;
+      front.attempts.limitBatchSizeTo(1);
       steps.schedule(queue);
       return;
     }
@@ -85,38 +85,39 @@ final class PostponedBatches {
         .scheduler()
         .pause(queue)
         .ifPresentOrElse(
-            pause -> paused.add(new Paused(queue, pause)), () -> steps.schedule(queue));
+            pause -> pausedQueues.add(new Paused(queue, pause)), () -> steps.schedule(queue));
   }
 
   /**
    * Ends the back-off, since a success shows that there is no outage. Each batch that has waited is
    * halved if it is postponed again.
    */
-  synchronized void anySucceeded() {
-    tolerated = Math.max(tolerated - 1, TOLERATED + batches);
-    backOffs = 0;
-    if (batches > 0) {
-      release();
+  synchronized void onAnyCallSucceeded() {
+    toleratedPostponementsLeft =
+        Math.max(toleratedPostponementsLeft - 1, POSTPONEMENTS_BEFORE_OUTAGE + waitingBatchCount);
+    consecutiveBackoffs = 0;
+    if (waitingBatchCount > 0) {
+      resumePausedQueues();
     }
   }
 
-  private synchronized void backOffEnded(long release) {
-    if (release == releases) {
-      release();
+  private synchronized void onBackoffEnded(long release) {
+    if (release == releaseCount) {
+      resumePausedQueues();
     }
   }
 
-  private void release() {
-    List<KeyQueue> due = new ArrayList<>(paused.size());
-    for (Paused one : paused) {
-      if (steps.scheduler().resume(one.queue, one.pause)) {
+  private void resumePausedQueues() {
+    List<KeyQueue> due = new ArrayList<>(pausedQueues.size());
+    for (Paused one : pausedQueues) {
+      if (steps.scheduler().resume(one.queue, one.pauseNumber)) {
         Objects.requireNonNull(steps.scheduler().front(one.queue)).attempts.unblockKey();
         due.add(one.queue);
       }
     }
-    paused.clear();
-    batches = 0;
-    releases++;
-    steps.ready().add(due);
+    pausedQueues.clear();
+    waitingBatchCount = 0;
+    releaseCount++;
+    steps.readyKeys().add(due);
   }
 }

@@ -27,7 +27,7 @@ public final class AttemptCounter {
   private final AttemptStore store;
   private final Retry retry;
   private final String group;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   public AttemptCounter(AttemptStore store, Retry retry, String group) {
     this.store = store;
@@ -41,15 +41,15 @@ public final class AttemptCounter {
    * @throws AttemptNotRecorded if the store does not count it: the handler must not be called
    * @throws AttemptsExhausted if there were enough attempts, or more than one for a batch
    */
-  public void begin(Call call) {
-    InFlightMessage inFlight = call.first;
-    List<AttemptKey> keys = keys(call.messages());
-    List<Integer> counts = counted(keys);
+  public void beginAttempt(Call call) {
+    InFlightMessage inFlight = call.firstMessage;
+    List<AttemptKey> keys = toAttemptKeys(call.messages());
+    List<Integer> counts = incrementStoredCounts(keys);
     if (keys.size() == 1) {
       int before = counts.get(0) - 1;
-      inFlight.attempts.recorded(before + 1);
+      inFlight.attempts.setStoredAttempts(before + 1);
       if (!retry.allowsAfter(before)) {
-        inFlight.attempts.recorded(before);
+        inFlight.attempts.setStoredAttempts(before);
         throw new AttemptsExhausted(before);
       }
     } else if (counts.stream().anyMatch(count -> count > 1)) {
@@ -57,7 +57,7 @@ public final class AttemptCounter {
     }
   }
 
-  private List<Integer> counted(List<AttemptKey> keys) {
+  private List<Integer> incrementStoredCounts(List<AttemptKey> keys) {
     List<Integer> counts;
     try {
       counts = List.copyOf(store.begin(keys));
@@ -72,45 +72,45 @@ public final class AttemptCounter {
   }
 
   /** Removes the counts of a message. */
-  public void done(InFlightMessage inFlight) {
-    update("clear", List.of(inFlight), store::clear);
+  public void clearAttempts(InFlightMessage inFlight) {
+    updateStoreOrWarn("clear", List.of(inFlight), store::clear);
   }
 
   /**
    * A call has ended. Failures that do not count are subtracted; so are those of a batch, which
    * evidently did not crash the process.
    */
-  public void ended(Call call, @Nullable Throwable failure, boolean against) {
+  public void onCallEnded(Call call, @Nullable Throwable failure, boolean countsAgainstMessage) {
     if (failure == null) {
-      update("clear", call.messages(), store::clear);
+      updateStoreOrWarn("clear", call.messages(), store::clear);
     } else if (!(failure instanceof Deferral)
-        && (!against || Deferral.isPostponed(failure) || call.size() > 1)) {
-      call.first.attempts.forgiveRecorded();
-      update("forgive", call.messages(), store::forgive);
+        && (!countsAgainstMessage || Deferral.isPostponed(failure) || call.size() > 1)) {
+      call.firstMessage.attempts.decrementStoredAttempts();
+      updateStoreOrWarn("forgive", call.messages(), store::forgive);
     }
   }
 
-  private void update(
+  private void updateStoreOrWarn(
       String what, List<InFlightMessage> messages, Consumer<List<AttemptKey>> call) {
     try {
-      call.accept(keys(messages));
+      call.accept(toAttemptKeys(messages));
     } catch (RuntimeException | Error failure) { // at worst, too many attempts are counted
-      if (warnings.allows(what)) {
+      if (warningThrottle.allows(what)) {
         log.warn(
             "The attempt store could not {} the attempts of {}: if it is redelivered, too many are"
                 + " counted. Logged at most once a minute",
             what,
-            messages.get(0).about(),
+            messages.get(0).describeForLog(),
             failure);
       }
     }
   }
 
-  private List<AttemptKey> keys(List<InFlightMessage> messages) {
-    return messages.stream().map(this::key).toList();
+  private List<AttemptKey> toAttemptKeys(List<InFlightMessage> messages) {
+    return messages.stream().map(this::toAttemptKey).toList();
   }
 
-  private AttemptKey key(InFlightMessage inFlight) {
+  private AttemptKey toAttemptKey(InFlightMessage inFlight) {
     return new AttemptKey(inFlight.message.topic(), group, inFlight.message.id());
   }
 }

@@ -29,10 +29,10 @@ import java.util.Objects;
  */
 final class DeadLetterCopy {
   /** The most bytes of a reason, not counting its last character. */
-  static final int MAX_REASON = 1_000;
+  static final int MAX_REASON_BYTES = 1_000;
 
-  private static final int MAX_SMALL_REASON = 100;
-  private static final int MAX_NAME = 250;
+  private static final int MAX_SHORT_REASON_BYTES = 100;
+  private static final int MAX_NAME_BYTES = 250;
 
   private final String topic;
   private final String group;
@@ -43,9 +43,10 @@ final class DeadLetterCopy {
   }
 
   /** Creates a dead letter with all headers: at most 6 KiB in addition to the message's own. */
-  Message full(Received received, Throwable failure, Instant at) {
-    return copy(received, at, failure)
-        .header(REASON, TruncatedText.within(MAX_REASON, reason(failure)))
+  Message withFullHeaders(Received received, Throwable failure, Instant at) {
+    return copyWithFailureHeaders(received, at, failure)
+        .header(
+            REASON, TruncatedText.truncateToBytes(MAX_REASON_BYTES, exceptionMessageOf(failure)))
         .header(STACK, StackSummary.of(failure));
   }
 
@@ -53,21 +54,23 @@ final class DeadLetterCopy {
    * Creates a dead letter without the stack summary and with a shorter reason, for a broker that
    * refused the full one.
    */
-  Message small(Received received, Throwable failure, Instant at) {
-    return copy(received, at, failure)
-        .header(REASON, TruncatedText.within(MAX_SMALL_REASON, reason(failure)))
+  Message withShortHeaders(Received received, Throwable failure, Instant at) {
+    return copyWithFailureHeaders(received, at, failure)
+        .header(
+            REASON,
+            TruncatedText.truncateToBytes(MAX_SHORT_REASON_BYTES, exceptionMessageOf(failure)))
         .withoutHeaders(STACK::equals);
   }
 
-  private Message copy(Received received, Instant at, Throwable failure) {
+  private Message copyWithFailureHeaders(Received received, Instant at, Throwable failure) {
     Map<String, String> why = new LinkedHashMap<>();
-    why.put(EXCEPTION, TruncatedText.within(MAX_NAME, failure.getClass().getName()));
+    why.put(EXCEPTION, TruncatedText.truncateToBytes(MAX_NAME_BYTES, failure.getClass().getName()));
     why.put(ATTEMPTS, Integer.toString(received.attempt()));
-    why.put(DEATHS, Integer.toString(1 + deaths(received)));
+    why.put(DEATHS, Integer.toString(1 + earlierDeadLetterCount(received)));
     why.put(GROUP, group);
     why.put(AT, at.toString());
     if (!received.headers().containsKey(TOPIC)) {
-      putOrigin(received, why);
+      putOriginHeaders(received, why);
     }
     return Message.copyOf(received, topic).headers(why);
   }
@@ -76,7 +79,7 @@ final class DeadLetterCopy {
    * How often the message was dead-lettered before. A dead letter that is dead-lettered again keeps
    * its first origin.
    */
-  private static int deaths(Received received) {
+  private static int earlierDeadLetterCount(Received received) {
     if (!received.headers().containsKey(TOPIC)) {
       return 0;
     }
@@ -87,24 +90,24 @@ final class DeadLetterCopy {
     }
   }
 
-  private static void putOrigin(Received received, Map<String, String> why) {
+  private static void putOriginHeaders(Received received, Map<String, String> why) {
     why.put(TOPIC, received.topic());
     why.put(LANE, Integer.toString(received.origin().lane()));
-    why.put(POSITION, TruncatedText.within(MAX_NAME, received.origin().position()));
-    received.stamp().ifPresent(stamp -> put(stamp, why));
+    why.put(POSITION, TruncatedText.truncateToBytes(MAX_NAME_BYTES, received.origin().position()));
+    received.stamp().ifPresent(stamp -> putStampHeaders(stamp, why));
   }
 
   /**
    * Adds the original's stamp under header names of its own, since the copy's stamp has the numbers
    * of the dead-letter topic.
    */
-  private static void put(Stamp stamp, Map<String, String> why) {
-    why.put(SOURCE, TruncatedText.within(MAX_NAME, stamp.source()));
+  private static void putStampHeaders(Stamp stamp, Map<String, String> why) {
+    why.put(SOURCE, TruncatedText.truncateToBytes(MAX_NAME_BYTES, stamp.source()));
     why.put(EPOCH, Long.toHexString(stamp.epoch()));
     stamp.keyNumber().ifPresent(number -> why.put(NUMBER, Long.toString(number.sequence())));
   }
 
-  static String reason(Throwable failure) {
+  static String exceptionMessageOf(Throwable failure) {
     try {
       return Objects.toString(failure.getMessage(), "");
     } catch (RuntimeException | Error unreadable) { // user code may override getMessage

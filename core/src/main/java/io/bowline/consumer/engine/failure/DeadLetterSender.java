@@ -30,56 +30,63 @@ public final class DeadLetterSender {
 
   private final String topic;
   private final ReliableProducer producer;
-  private final Copying copying;
-  private final DeadLetterCopy copies;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final Copying copySettings;
+  private final DeadLetterCopy copyFactory;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * Settings that all copies share.
    *
-   * @param kind the purpose of the topic, for error messages
-   * @param threads run a second send, which may wait for room
+   * @param topicPurpose the purpose of the topic, for error messages
+   * @param resendExecutor run a second send, which may wait for room
    */
   public record Copying(
-      String kind, String group, Clock clock, HandleObservations observations, Executor threads) {}
+      String topicPurpose,
+      String group,
+      Clock clock,
+      HandleObservations observations,
+      Executor resendExecutor) {}
 
-  public DeadLetterSender(String topic, ReliableProducer producer, Copying copying) {
+  public DeadLetterSender(String topic, ReliableProducer producer, Copying copySettings) {
     this.topic = topic;
     this.producer = producer;
-    this.copying = copying;
-    this.copies = new DeadLetterCopy(topic, copying.group);
+    this.copySettings = copySettings;
+    this.copyFactory = new DeadLetterCopy(topic, copySettings.group);
   }
 
   /** Sends the copy. It never throws, since the queue of the message must continue in any case. */
   public CompletableFuture<Receipt> send(InFlightMessage inFlight, Throwable failure) {
     try {
-      return send(inFlight.lastAttempt(), failure);
+      return sendWithFallback(inFlight.atLastAttempt(), failure);
     } catch (RuntimeException | Error broken) {
       return CompletableFuture.failedFuture(broken);
     }
   }
 
-  private CompletableFuture<Receipt> send(Received received, Throwable failure) {
-    Instant now = copying.clock.instant();
-    return send(received, copies.full(received, failure, now))
+  private CompletableFuture<Receipt> sendWithFallback(Received received, Throwable failure) {
+    Instant now = copySettings.clock.instant();
+    return sendObserved(received, copyFactory.withFullHeaders(received, failure, now))
         .exceptionallyComposeAsync(
             unconfirmed ->
                 isRefused(unconfirmed)
-                    ? sendSmall(received, copies.small(received, failure, now), unconfirmed)
+                    ? sendWithShortHeaders(
+                        received, copyFactory.withShortHeaders(received, failure, now), unconfirmed)
                     : CompletableFuture.failedFuture(unconfirmed),
-            copying.threads);
+            copySettings.resendExecutor);
   }
 
-  private CompletableFuture<Receipt> send(Received received, Message copy) {
-    return copying.observations.deadLetter(received, () -> producer.send(copy));
+  private CompletableFuture<Receipt> sendObserved(Received received, Message copy) {
+    return copySettings.observations.observeDeadLetterSend(received, () -> producer.send(copy));
   }
 
-  private CompletableFuture<Receipt> sendSmall(Received received, Message copy, Throwable refusal) {
-    return send(received, copy)
-        .exceptionallyCompose(again -> CompletableFuture.failedFuture(advised(again, copy)))
+  private CompletableFuture<Receipt> sendWithShortHeaders(
+      Received received, Message copy, Throwable refusal) {
+    return sendObserved(received, copy)
+        .exceptionallyCompose(
+            again -> CompletableFuture.failedFuture(withConsumerAdvice(again, copy)))
         .thenApply(
             receipt -> {
-              if (warnings.allows("small")) {
+              if (warningThrottle.allows("small")) {
                 log.warn(
                     "{} refused a dead letter, and accepted it without the stack summary and with a"
                         + " shorter reason. Allow larger messages or headers there, or send smaller"
@@ -95,8 +102,8 @@ public final class DeadLetterSender {
    * Replaces the advice of a refusal by one for a consumer. The transport's advice is for a sender,
    * which could change its message.
    */
-  private Throwable advised(Throwable failure, Message copy) {
-    if (unwrapped(failure) instanceof SendException send
+  private Throwable withConsumerAdvice(Throwable failure, Message copy) {
+    if (unwrapCompletionException(failure) instanceof SendException send
         && send.isRefused()
         && send.getCause() instanceof TransportException broker
         && broker.isOfMessage()) {
@@ -104,17 +111,17 @@ public final class DeadLetterSender {
           ("The %s topic %s cannot store this message with a body of %d bytes, also with shorter"
                   + " headers. The broker's refusal: %s. Change that topic so that it accepts the"
                   + " message, or let the handler return normally for it")
-              .formatted(copying.kind, topic, copy.body().length, broker.getMessage());
+              .formatted(copySettings.topicPurpose, topic, copy.body().length, broker.getMessage());
       return new SendException(send.outcome(), send.messageId(), send.attempts(), advice, broker);
     }
     return failure;
   }
 
   private static boolean isRefused(Throwable failure) {
-    return unwrapped(failure) instanceof SendException send && send.isRefused();
+    return unwrapCompletionException(failure) instanceof SendException send && send.isRefused();
   }
 
-  private static @Nullable Throwable unwrapped(Throwable failure) {
+  private static @Nullable Throwable unwrapCompletionException(Throwable failure) {
     return failure instanceof CompletionException ? failure.getCause() : failure;
   }
 
@@ -123,8 +130,8 @@ public final class DeadLetterSender {
   }
 
   /** The purpose of the topic, for error messages. */
-  public String kind() {
-    return copying.kind;
+  public String topicPurpose() {
+    return copySettings.topicPurpose;
   }
 
   /** Gives up copies in flight: their originals were not acknowledged, and are redelivered. */

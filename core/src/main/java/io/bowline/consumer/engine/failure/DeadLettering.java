@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
-import static io.bowline.engine.Durations.words;
+import static io.bowline.engine.Durations.format;
 
 import io.bowline.consumer.KeyParked;
 import io.bowline.consumer.engine.admission.Gate;
@@ -33,7 +33,7 @@ public final class DeadLettering {
   private final QueueSteps steps;
   private final FailureRules rules;
   private final Gate gate;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   public DeadLettering(QueueSteps steps, FailureRules rules, Gate gate) {
     this.steps = steps;
@@ -46,41 +46,41 @@ public final class DeadLettering {
    *
    * @param diverted called for each such message
    */
-  public Optional<Diversion> ofParkedKeys(Runnable diverted) {
-    return Optional.ofNullable(rules.parked())
+  public Optional<Diversion> parkedKeyDiversion(Runnable diverted) {
+    return Optional.ofNullable(rules.parkedKeys())
         .map(keys -> new MessagesOfParkedKeys(keys, diverted));
   }
 
   /** Takes over a queue whose front has failed for good. */
-  void send(KeyQueue queue, InFlightMessage front, Throwable failure) {
-    if (parks(front)) {
-      deadLetter(queue, front, failure);
+  void deadLetterOrHold(KeyQueue queue, InFlightMessage front, Throwable failure) {
+    if (tryParkKeyIfEnabled(front)) {
+      sendDeadLetter(queue, front, failure);
     } else {
-      holdUnparked(queue, front, failure);
+      holdAtParkedKeyLimit(queue, front, failure);
     }
   }
 
   /** Takes over a queue whose front becomes a dead letter without a call of the handler. */
-  public void sendUncalled(KeyQueue queue, InFlightMessage front, Throwable reason) {
-    if (front.begin()) {
+  public void deadLetterWithoutCall(KeyQueue queue, InFlightMessage front, Throwable reason) {
+    if (front.tryBeginWork()) {
       front.attempts.blockKey();
-      deadLetter(queue, front, reason);
+      sendDeadLetter(queue, front, reason);
     } else {
-      steps.drop(queue);
+      steps.dropFront(queue);
     }
   }
 
   /** Whether the message may go to the dead letters, which also parks its key if that is set. */
-  private boolean parks(InFlightMessage inFlight) {
-    ParkedKeys parked = rules.parked();
+  private boolean tryParkKeyIfEnabled(InFlightMessage inFlight) {
+    ParkedKeys parked = rules.parkedKeys();
     String key = inFlight.delivery.key();
-    return parked == null || key == null || parked.park(key, inFlight.message.id());
+    return parked == null || key == null || parked.tryPark(key, inFlight.message.id());
   }
 
-  private void holdUnparked(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
-    Duration delay = rules.policy().heldFor();
+  private void holdAtParkedKeyLimit(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    Duration delay = rules.policy().holdDelay();
     steps.pause(queue, inFlight, delay);
-    if (warnings.allows("parked")) {
+    if (warningThrottle.allows("parked")) {
       SafeLogging.run(
           () ->
               log.warn(
@@ -88,21 +88,22 @@ public final class DeadLettering {
                       + " every {}, and later messages of its key wait. Fix the cause and unpark"
                       + " keys, or set a higher limit by parkKey(most). Logged at most once a"
                       + " minute",
-                  inFlight.about(),
-                  rules.parked() == null ? 0 : rules.parked().most(),
-                  words(delay),
+                  inFlight.describeForLog(),
+                  rules.parkedKeys() == null ? 0 : rules.parkedKeys().maxKeys(),
+                  format(delay),
                   failure));
     }
   }
 
-  private void deadLetter(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
-    DeadLetterSender sender = rules.deadLetters();
+  private void sendDeadLetter(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    DeadLetterSender sender = rules.deadLetterSender();
     CompletableFuture<?> copy =
         sender == null ? inFlight.delivery.copyToDeadLetterRoute() : sender.send(inFlight, failure);
-    steps.whenSent(queue, copy, refused -> deadLettered(queue, inFlight, failure, refused));
+    steps.whenSent(
+        queue, copy, refused -> onDeadLetterCompleted(queue, inFlight, failure, refused));
   }
 
-  private void deadLettered(
+  private void onDeadLetterCompleted(
       KeyQueue queue, InFlightMessage inFlight, Throwable failure, @Nullable Throwable refused) {
     if (refused == null) {
       endAsDeadLetter(
@@ -112,20 +113,20 @@ public final class DeadLettering {
           failure instanceof KeyParked ? Ending.KEY_PARKED : Ending.DEAD_LETTERED);
       return;
     }
-    int sends = inFlight.attempts.deadLetterFailed();
+    int sends = inFlight.attempts.countFailedDeadLetter();
     Duration delay = rules.policy().deadLetterDelay(sends, rules.random());
-    steps.pause(queue, inFlight, delay, () -> deadLetterAgain(queue, inFlight, failure));
+    steps.pause(queue, inFlight, delay, () -> retryDeadLetter(queue, inFlight, failure));
 
-    if (warnings.allows("unconfirmed")) {
+    if (warningThrottle.allows("unconfirmed")) {
       SafeLogging.run(
           () ->
               log.warn(
                   "{} is not acknowledged, and later messages of its key wait, since its dead"
                       + " letter was not confirmed by {}; retried in {}. Logged at most once a"
                       + " minute",
-                  inFlight.about(),
-                  destination(),
-                  words(delay),
+                  inFlight.describeForLog(),
+                  describeDestination(),
+                  format(delay),
                   refused));
     }
   }
@@ -138,8 +139,8 @@ public final class DeadLettering {
     SafeLogging.run(() -> logDeadLetter(inFlight, failure));
   }
 
-  private String destination() {
-    DeadLetterSender sender = rules.deadLetters();
+  private String describeDestination() {
+    DeadLetterSender sender = rules.deadLetterSender();
     return sender == null ? "the dead-letter route of its queue" : sender.topic();
   }
 
@@ -147,26 +148,28 @@ public final class DeadLettering {
     if (!(failure instanceof KeyParked)) {
       log.warn(
           "{} was dead-lettered after {} of its handler, to {}",
-          inFlight.about(),
+          inFlight.describeForLog(),
           Plural.of(inFlight.attempts.failedCalls(), "call"),
-          destination(),
+          describeDestination(),
           failure);
-    } else if (warnings.allows("follows")) {
+    } else if (warningThrottle.allows("follows")) {
       log.warn(
           "{} was not handled: {}. {} parked; unpark a key after the cause is fixed."
               + " Logged at most once a minute",
-          inFlight.about(),
+          inFlight.describeForLog(),
           failure.getMessage(),
           Plural.of(
-              rules.parked() == null ? 0 : rules.parked().keys().size(), "key is", "keys are"));
+              rules.parkedKeys() == null ? 0 : rules.parkedKeys().keys().size(),
+              "key is",
+              "keys are"));
     }
   }
 
-  private void deadLetterAgain(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+  private void retryDeadLetter(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
     if (failure instanceof KeyParked) { // its key may have been unparked since
       steps.schedule(queue);
-    } else if (inFlight.begin()) {
-      deadLetter(queue, inFlight, failure);
+    } else if (inFlight.tryBeginWork()) {
+      sendDeadLetter(queue, inFlight, failure);
     } else {
       steps.schedule(queue);
     }
@@ -174,35 +177,35 @@ public final class DeadLettering {
 
   /** Sends messages to the dead letters behind an earlier one of their key. */
   private final class MessagesOfParkedKeys implements Diversion {
-    private final ParkedKeys parked;
-    private final Runnable diverted;
+    private final ParkedKeys parkedKeys;
+    private final Runnable onDiverted;
 
-    MessagesOfParkedKeys(ParkedKeys parked, Runnable diverted) {
-      this.diverted = diverted;
-      this.parked = parked;
+    MessagesOfParkedKeys(ParkedKeys parkedKeys, Runnable onDiverted) {
+      this.onDiverted = onDiverted;
+      this.parkedKeys = parkedKeys;
     }
 
     @Override
-    public boolean wants(InFlightMessage message) {
-      return message.source.isBroker() && predecessor(message) != null;
+    public boolean shouldDivert(InFlightMessage message) {
+      return message.source.isBroker() && deadLetteredPredecessorId(message) != null;
     }
 
-    private @Nullable String predecessor(InFlightMessage inFlight) {
+    private @Nullable String deadLetteredPredecessorId(InFlightMessage inFlight) {
       String key = inFlight.delivery.key();
-      String first = key == null ? null : parked.parkedFor(key);
+      String first = key == null ? null : parkedKeys.causingMessageId(key);
       return inFlight.message.id().equals(first) ? null : first; // it cannot follow itself
     }
 
     @Override
-    public void take(KeyQueue queue, InFlightMessage front) {
-      String first = predecessor(front);
+    public void divert(KeyQueue queue, InFlightMessage front) {
+      String first = deadLetteredPredecessorId(front);
       if (first == null) { // the key was unparked meanwhile
         steps.schedule(queue);
       } else if (gate.isPaused() && front.lane.isOpen()) { // a revoked front would not pause
         steps.pause(queue, front, PAUSE_CHECK_INTERVAL);
       } else {
-        diverted.run();
-        sendUncalled(queue, front, new KeyParked(first));
+        onDiverted.run();
+        deadLetterWithoutCall(queue, front, new KeyParked(first));
       }
     }
   }

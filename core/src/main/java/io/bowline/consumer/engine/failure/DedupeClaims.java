@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Claims each message in a dedupe store before its handler is called, and records it as processed
- * before it is acknowledged. Called by handler threads, except {@link #extend}.
+ * before it is acknowledged. Called by handler threads, except {@link #extendClaims}.
  */
 public final class DedupeClaims {
   private static final Logger log = LoggerFactory.getLogger(DedupeClaims.class);
@@ -35,40 +35,40 @@ public final class DedupeClaims {
   private final String group;
   private final MessageIdentity identity;
   private final ClaimMeters meters;
-  private final BooleanSupplier stopped;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final BooleanSupplier handlersStopped;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * The claims of this consumer: its handler is running, or the store has not confirmed that it is
    * done. No more than there are messages in memory.
    */
-  private final Map<InFlightMessage, Claim> held = new ConcurrentHashMap<>();
+  private final Map<InFlightMessage, Claim> claimsByMessage = new ConcurrentHashMap<>();
 
   /**
    * The claimed messages whose handlers have succeeded, but which the store has not yet recorded as
    * processed.
    */
-  private final Set<InFlightMessage> unrecorded = ConcurrentHashMap.newKeySet();
+  private final Set<InFlightMessage> unrecordedMessages = ConcurrentHashMap.newKeySet();
 
-  /** The claims at the last call of {@link #extend}. */
-  private Set<Claim> seen = Set.of();
+  /** The claims at the last call of {@link #extendClaims}. */
+  private Set<Claim> claimsAtLastExtension = Set.of();
 
   /**
    * Creates the claims of one consumer.
    *
-   * @param stopped whether handlers were interrupted: their results are then ignored
+   * @param handlersStopped whether handlers were interrupted: their results are then ignored
    */
   public DedupeClaims(
       DedupeStore store,
       String group,
       MessageIdentity identity,
       ClaimMeters meters,
-      BooleanSupplier stopped) {
+      BooleanSupplier handlersStopped) {
     this.store = store;
     this.group = group;
     this.identity = identity;
     this.meters = meters;
-    this.stopped = stopped;
+    this.handlersStopped = handlersStopped;
   }
 
   /**
@@ -78,17 +78,17 @@ public final class DedupeClaims {
    * @throws ClaimBusy if another member is processing it
    * @throws DedupeFailed if the store did not answer
    */
-  public boolean mayCall(InFlightMessage inFlight) {
-    if (unrecorded.contains(inFlight)) {
+  public boolean claimUnlessProcessed(InFlightMessage inFlight) {
+    if (unrecordedMessages.contains(inFlight)) {
       return false;
     }
-    Claim brokenOff = held.remove(inFlight);
+    Claim brokenOff = claimsByMessage.remove(inFlight);
     if (brokenOff != null) {
-      release(inFlight, brokenOff);
+      releaseClaim(inFlight, brokenOff);
     }
-    Answer answer = claimed(inFlight);
+    Answer answer = requestClaim(inFlight);
     if (answer instanceof Answer.Mine mine) {
-      held.put(inFlight, mine.claim());
+      claimsByMessage.put(inFlight, mine.claim());
       if (inFlight.attempts.lastFailure() == ClaimBusy.class
           || inFlight.attempts.lastFailure() == DedupeFailed.class) {
         inFlight.attempts
@@ -97,21 +97,21 @@ public final class DedupeClaims {
       return true;
     }
     if (answer instanceof Answer.Busy busy) {
-      meters.busy().increment();
+      meters.claimedByOthers().increment();
       throw new ClaimBusy(busy.left());
     }
-    meters.done().increment();
+    meters.alreadyProcessed().increment();
     log.debug("{} was processed before, and is not handled again", inFlight.message);
     return false;
   }
 
-  private Answer claimed(InFlightMessage inFlight) {
+  private Answer requestClaim(InFlightMessage inFlight) {
     try {
       Received message = inFlight.message;
       DedupeKey key = new DedupeKey(message.topic(), group, identity.of(message));
       return Objects.requireNonNull(store.claim(key), "it answered nothing");
     } catch (RuntimeException | Error failure) { // the store may be user code
-      throw DedupeFailed.toClaim(failure);
+      throw DedupeFailed.claimFailure(failure);
     }
   }
 
@@ -120,53 +120,53 @@ public final class DedupeClaims {
    *
    * @return why the message must not be acknowledged yet; null if it may be
    */
-  public @Nullable Throwable ended(InFlightMessage inFlight, @Nullable Throwable failure) {
-    Claim claim = held.get(inFlight);
+  public @Nullable Throwable completeClaim(InFlightMessage inFlight, @Nullable Throwable failure) {
+    Claim claim = claimsByMessage.get(inFlight);
     if (claim == null) {
       return failure;
     }
-    if (failure != null || stopped.getAsBoolean()) {
-      held.remove(inFlight);
-      release(inFlight, claim);
+    if (failure != null || handlersStopped.getAsBoolean()) {
+      claimsByMessage.remove(inFlight);
+      releaseClaim(inFlight, claim);
       return failure;
     }
-    unrecorded.add(inFlight);
+    unrecordedMessages.add(inFlight);
     boolean ours;
     try {
       ours = store.done(claim);
     } catch (RuntimeException | Error unknown) { // the store may be user code
-      return DedupeFailed.toRecord(unknown);
+      return DedupeFailed.recordFailure(unknown);
     }
-    unrecorded.remove(inFlight);
-    held.remove(inFlight);
+    unrecordedMessages.remove(inFlight);
+    claimsByMessage.remove(inFlight);
     if (!ours) {
-      meters.doubtful().increment();
-      logDoubt(inFlight);
+      meters.possiblyProcessedTwice().increment();
+      logPossibleDuplicate(inFlight);
     }
     return null;
   }
 
-  private void logDoubt(InFlightMessage inFlight) {
-    if (warnings.allows("doubt")) {
+  private void logPossibleDuplicate(InFlightMessage inFlight) {
+    if (warningThrottle.allows("doubt")) {
       log.warn(
           "{} may have been processed twice: its claim in {} expired before its handler finished,"
               + " and another member may have claimed it. Look for long pauses of this process and"
               + " failures of the store, or increase the lease of {}. Logged at most once a minute",
-          inFlight.about(),
+          inFlight.describeForLog(),
           store.memory(),
           store.lease());
     }
   }
 
-  private void release(InFlightMessage inFlight, Claim claim) {
+  private void releaseClaim(InFlightMessage inFlight, Claim claim) {
     try {
       store.release(claim);
     } catch (RuntimeException | Error failure) { // user code; the claim ends by itself
-      if (warnings.allows("release")) {
+      if (warningThrottle.allows("release")) {
         log.warn(
             "The claim of {} could not be released in {}: the message waits until the claim"
                 + " expires, within {}. Logged at most once a minute",
-            inFlight.about(),
+            inFlight.describeForLog(),
             store.memory(),
             store.lease(),
             failure);
@@ -178,26 +178,26 @@ public final class DedupeClaims {
    * Extends claims that already existed at the last call: so each is extended at least twice within
    * a lease, and quick handlers need no extension.
    */
-  public void extend() {
+  public void extendClaims() {
     Set<Claim> now = new HashSet<>();
     List<Claim> lasting = new ArrayList<>();
-    held.forEach(
+    claimsByMessage.forEach(
         (inFlight, claim) -> {
           if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
-            unrecorded.remove(inFlight);
-            held.remove(inFlight, claim); // no handler here will continue with it
-          } else if (now.add(claim) && seen.contains(claim)) {
+            unrecordedMessages.remove(inFlight);
+            claimsByMessage.remove(inFlight, claim); // no handler here will continue with it
+          } else if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
             lasting.add(claim);
           }
         });
-    seen = now;
+    claimsAtLastExtension = now;
     if (lasting.isEmpty()) {
       return;
     }
     try {
       store.extend(lasting);
     } catch (RuntimeException | Error failure) { // the store may be user code
-      if (warnings.allows("extend")) {
+      if (warningThrottle.allows("extend")) {
         log.warn(
             "{} claims of group {} could not be extended in {}: messages whose handlers run longer"
                 + " than the lease of {} may be processed twice. Logged at most once a minute",

@@ -35,12 +35,12 @@ import org.slf4j.LoggerFactory;
 public final class EarlyMessages {
   private static final Logger log = LoggerFactory.getLogger(EarlyMessages.class);
 
-  private static final String RUN = "growth";
+  private static final String GROWTH_REPLAY_RUN = "growth";
 
   private final Connected broker;
   private final String group;
   private final QueueSteps steps;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * The producer is opened for the first message that is sent again, since most consumers never
@@ -59,46 +59,50 @@ public final class EarlyMessages {
   /**
    * Takes over a queue whose messages are all out of turn, if new lanes wait for them.
    *
-   * @param otherwise how long the queue pauses if they cannot be sent
+   * @param pauseOnFailure how long the queue pauses if they cannot be sent
    */
-  boolean take(KeyQueue queue, Duration otherwise) {
-    if (!blocks(Objects.requireNonNull(steps.scheduler().front(queue)))) {
+  boolean resendIfBlockingNewLanes(KeyQueue queue, Duration pauseOnFailure) {
+    if (!isBlockingNewLanes(Objects.requireNonNull(steps.scheduler().front(queue)))) {
       return false;
     }
-    List<InFlightMessage> all = steps.scheduler().first(queue, Integer.MAX_VALUE, Long.MAX_VALUE);
-    sendNext(queue, all.stream().takeWhile(EarlyMessages::blocks).toList().iterator(), otherwise);
+    List<InFlightMessage> all =
+        steps.scheduler().peekFirstMessages(queue, Integer.MAX_VALUE, Long.MAX_VALUE);
+    sendNext(
+        queue,
+        all.stream().takeWhile(EarlyMessages::isBlockingNewLanes).toList().iterator(),
+        pauseOnFailure);
     return true;
   }
 
-  private static boolean blocks(InFlightMessage message) {
+  private static boolean isBlockingNewLanes(InFlightMessage message) {
     return message.outOfTurn && !message.isDone() && message.lane.holdsUpNewLanes(message);
   }
 
   /** Sends the messages one at a time, so that none overtakes another whose copy is refused. */
-  private void sendNext(KeyQueue queue, Iterator<InFlightMessage> left, Duration otherwise) {
+  private void sendNext(KeyQueue queue, Iterator<InFlightMessage> left, Duration pauseOnFailure) {
     InFlightMessage message = left.hasNext() ? left.next() : null;
-    if (message == null || !message.begin()) {
+    if (message == null || !message.tryBeginWork()) {
       steps.schedule(queue);
       return;
     }
     steps.whenSent(
         queue,
-        send(message.message),
+        sendCopy(message.message),
         failure -> {
           if (failure == null) {
             message.finish(Ending.RESENT);
-            steps.scheduler().done(queue);
-            sendNext(queue, left, otherwise);
+            steps.scheduler().removeFront(queue);
+            sendNext(queue, left, pauseOnFailure);
           } else {
-            steps.pause(queue, message, otherwise);
+            steps.pause(queue, message, pauseOnFailure);
           }
-          SafeLogging.run(() -> log(message, failure));
+          SafeLogging.run(() -> logResend(message, failure));
         });
   }
 
-  private CompletableFuture<?> send(Received message) {
+  private CompletableFuture<?> sendCopy(Received message) {
     try {
-      return producer().send(copy(message));
+      return getOrOpenProducer().send(toReplayCopy(message));
     } catch (RuntimeException | Error failure) {
       return CompletableFuture.failedFuture(failure);
     }
@@ -108,10 +112,10 @@ public final class EarlyMessages {
    * Copies a message as a replay for this group. It keeps the stamp of the first sender, which a
    * version guard needs.
    */
-  private Message copy(Received message) {
+  private Message toReplayCopy(Received message) {
     Map<String, String> headers = new LinkedHashMap<>();
-    headers.put(DeadLetterHeaders.REPLAY_RUN, RUN);
-    headers.put(DeadLetterHeaders.REPLAY_FOR, group + " " + RUN);
+    headers.put(DeadLetterHeaders.REPLAY_RUN, GROWTH_REPLAY_RUN);
+    headers.put(DeadLetterHeaders.REPLAY_FOR, group + " " + GROWTH_REPLAY_RUN);
     if (!message.headers().containsKey(DeadLetterHeaders.REPLAYS)) {
       headers.put(DeadLetterHeaders.REPLAYS, "0");
       message
@@ -122,7 +126,7 @@ public final class EarlyMessages {
     return Message.copyOf(message, message.topic()).headers(headers);
   }
 
-  private synchronized ReliableProducer producer() {
+  private synchronized ReliableProducer getOrOpenProducer() {
     if (closed) {
       throw new IllegalStateException("The consumer is closed");
     }
@@ -132,18 +136,18 @@ public final class EarlyMessages {
     return producer;
   }
 
-  private void log(InFlightMessage message, @Nullable Throwable failure) {
-    if (failure == null && warnings.allows("sent")) {
+  private void logResend(InFlightMessage message, @Nullable Throwable failure) {
+    if (failure == null && warningThrottle.allows("sent")) {
       log.info(
           "{} is out of turn, and new lanes waited for it: it was sent again for group {}. Logged"
               + " at most once a minute",
-          message.about(),
+          message.describeForLog(),
           group);
-    } else if (failure != null && warnings.allows("failed")) {
+    } else if (failure != null && warningThrottle.allows("failed")) {
       log.warn(
           "{} is out of turn, and new lanes wait until group {} can send it to its topic again."
               + " Check that the consumer may write there. Logged at most once a minute",
-          message.about(),
+          message.describeForLog(),
           group,
           failure);
     }

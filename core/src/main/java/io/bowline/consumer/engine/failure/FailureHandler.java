@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
-import static io.bowline.engine.Durations.words;
+import static io.bowline.engine.Durations.format;
 
 import io.bowline.consumer.engine.handling.ClaimBusy;
 import io.bowline.consumer.engine.handling.Deferral;
@@ -31,9 +31,9 @@ public final class FailureHandler {
   private final QueueSteps steps;
   private final FailureRules rules;
   private final DeadLettering deadLetters;
-  private final EarlyMessages early;
+  private final EarlyMessages earlyMessages;
   private final @Nullable LongWaits longWaits;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * Creates the failure handler of one consumer.
@@ -44,12 +44,12 @@ public final class FailureHandler {
       QueueSteps steps,
       FailureRules rules,
       DeadLettering deadLetters,
-      EarlyMessages early,
+      EarlyMessages earlyMessages,
       @Nullable LongWaits longWaits) {
     this.steps = steps;
     this.rules = rules;
     this.deadLetters = deadLetters;
-    this.early = early;
+    this.earlyMessages = earlyMessages;
     this.longWaits = longWaits;
   }
 
@@ -59,37 +59,39 @@ public final class FailureHandler {
    *
    * @param counts false if every call would have failed, as the circuit breaker knows
    */
-  public void failed(Call call, Throwable failure, boolean counts) {
-    InFlightMessage inFlight = call.first;
-    if (Deferral.isAny(failure)) {
-      inFlight.attempts.deferred(failure);
+  public void onCallFailed(Call call, Throwable failure, boolean counts) {
+    InFlightMessage inFlight = call.firstMessage;
+    if (Deferral.isDeferral(failure)) {
+      inFlight.attempts.recordDeferral(failure);
     } else {
-      inFlight.attempts.failed(failure, counts);
+      inFlight.attempts.recordFailure(failure, counts);
     }
-    boolean parks = longWaits != null && longWaits.parks(inFlight);
-    carryOut(
-        rules.policy().decide(inFlight, failure, counts, parks, rules.random()), call, failure);
+    boolean parks = longWaits != null && longWaits.wouldPark(inFlight);
+    applyDisposition(
+        rules.policy().chooseDisposition(inFlight, failure, counts, parks, rules.random()),
+        call,
+        failure);
   }
 
-  private void carryOut(Disposition next, Call call, Throwable failure) {
+  private void applyDisposition(Disposition next, Call call, Throwable failure) {
     KeyQueue queue = call.queue;
-    InFlightMessage message = call.first;
+    InFlightMessage message = call.firstMessage;
     if (next instanceof Disposition.TryAgain again) {
-      tryAgain(queue, message, again.delay(), failure);
+      scheduleAndLogRetry(queue, message, again.delay(), failure);
     } else if (next instanceof Disposition.Defer deferred) {
-      defer(queue, message, deferred.delay(), failure);
+      deferMessage(queue, message, deferred.delay(), failure);
     } else if (next instanceof Disposition.LetPass) {
-      letPass(queue, message, failure);
+      letLaterMessagesPass(queue, message, failure);
     } else if (next instanceof Disposition.AwaitCircuit) {
-      steps.pause(queue, message, call.waitIfExcused); // then it waits at the gate
+      steps.pause(queue, message, call.delayAfterUncountedFailure); // then it waits at the gate
     } else if (next instanceof Disposition.Hold held) {
-      hold(queue, message, held.delay(), failure);
+      holdWithoutDeadLetterTopic(queue, message, held.delay(), failure);
     } else if (next instanceof Disposition.Park) {
       rules.forgetAttempts(message); // an operator's retry has all attempts again
-      Objects.requireNonNull(longWaits).park(queue, message, rules.policy().heldFor(), failure);
+      Objects.requireNonNull(longWaits).park(queue, message, rules.policy().holdDelay(), failure);
 
     } else {
-      deadLetters.send(queue, message, failure);
+      deadLetters.deadLetterOrHold(queue, message, failure);
     }
   }
 
@@ -99,9 +101,11 @@ public final class FailureHandler {
    */
   public Optional<Duration> backOffInMemory(InFlightMessage inFlight, Throwable failure) {
     Optional<Duration> delay = Optional.empty();
-    if (Deferral.isAny(failure)) {
+    if (Deferral.isDeferral(failure)) {
       delay = Optional.of(deferralDelay(inFlight.attempts.deferrals()));
-    } else if (rules.policy().failed(inFlight.attempts.failedCalls(), failure, rules.random())
+    } else if (rules
+            .policy()
+            .dispositionAfterFailures(inFlight.attempts.failedCalls(), failure, rules.random())
         instanceof Disposition.TryAgain later) {
       delay = Optional.of(later.delay());
     }
@@ -113,34 +117,36 @@ public final class FailureHandler {
     return rules.policy().deferralDelay(deferrals, rules.random());
   }
 
-  private void tryAgain(
+  private void scheduleAndLogRetry(
       KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
     retryAfter(queue, inFlight, delay, failure);
     SafeLogging.run(() -> logRetry(inFlight, delay, failure));
   }
 
   private void logRetry(InFlightMessage inFlight, Duration delay, Throwable failure) {
-    long failures = warnings.count(kindOf(failure));
+    long failures = warningThrottle.count(rootCauseSignature(failure));
     if (failures > 0) {
       log.warn(
           "{} failed and is tried again in {}. {}Logged at most once a minute for each cause",
-          inFlight.about(),
-          words(delay),
+          inFlight.describeForLog(),
+          format(delay),
           failures == 1 ? "" : failures + " calls have failed like this since the last such line. ",
           failure);
     } else if (log.isDebugEnabled()) {
-      log.debug("{} failed and is tried again in {}", inFlight.about(), words(delay), failure);
+      log.debug(
+          "{} failed and is tried again in {}", inFlight.describeForLog(), format(delay), failure);
     }
   }
 
   /** Failures count as one cause if they have the same root, thrown at the same place. */
-  private static String kindOf(Throwable failure) {
+  private static String rootCauseSignature(Throwable failure) {
     Throwable root = Causes.root(failure);
     StackTraceElement[] frames = root.getStackTrace();
     return root.getClass().getName() + " at " + (frames.length == 0 ? "" : frames[0]);
   }
 
-  private void hold(KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
+  private void holdWithoutDeadLetterTopic(
+      KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
     retryAfter(queue, inFlight, delay, failure);
     SafeLogging.run(
         () ->
@@ -148,13 +154,13 @@ public final class FailureHandler {
                 "{} failed permanently, and there is no dead-letter topic: it is retried every {},"
                     + " and later messages of its key, or of its ordered lane, wait. Fix the cause,"
                     + " or set deadLetters(topic)",
-                inFlight.about(),
-                words(delay),
+                inFlight.describeForLog(),
+                format(delay),
                 failure));
   }
 
   private boolean waitsInMemory(InFlightMessage inFlight, Duration delay, Throwable failure) {
-    return longWaits == null || !longWaits.takes(inFlight, delay, failure);
+    return longWaits == null || !longWaits.wouldStore(inFlight, delay, failure);
   }
 
   private void retryAfter(
@@ -166,9 +172,9 @@ public final class FailureHandler {
     }
   }
 
-  private void letPass(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
-    inFlight.end();
-    if (steps.scheduler().letPass(queue)) {
+  private void letLaterMessagesPass(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    inFlight.endWork();
+    if (steps.scheduler().tryDeferFront(queue)) {
       steps.schedule(queue);
       return;
     }
@@ -176,22 +182,24 @@ public final class FailureHandler {
     // the queue waits.
     InFlightMessage front = Objects.requireNonNull(steps.scheduler().front(queue));
     Duration delay = deferralDelay(front.attempts.deferrals());
-    if (!waitsInMemory(front, delay, failure) || !early.take(queue, delay)) {
-      defer(queue, front, delay, failure);
+    if (!waitsInMemory(front, delay, failure)
+        || !earlyMessages.resendIfBlockingNewLanes(queue, delay)) {
+      deferMessage(queue, front, delay, failure);
     }
   }
 
-  private void defer(KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
+  private void deferMessage(
+      KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
     retryAfter(queue, inFlight, delay, failure);
-    if (!(failure instanceof ClaimBusy) && warnings.allows(failure.getClass().getName())) {
+    if (!(failure instanceof ClaimBusy) && warningThrottle.allows(failure.getClass().getName())) {
       SafeLogging.run(
           () ->
               log.warn(
                   "{} is deferred without using up an attempt, and later messages of its key wait:"
                       + " retried in {}. Logged at most once a minute. {}",
-                  inFlight.about(),
-                  words(delay),
-                  UserText.escaped(failure.getMessage()),
+                  inFlight.describeForLog(),
+                  format(delay),
+                  UserText.escape(failure.getMessage()),
                   failure));
     }
   }

@@ -13,13 +13,13 @@ import java.util.random.RandomGenerator;
 /** Decides what to do with a message whose handler threw. Pure. */
 public final class FailurePolicy {
   private final Retry retry;
-  private final FailureClasses failures;
-  private final boolean deadLetters;
+  private final FailureClasses failureClasses;
+  private final boolean hasDeadLetterTopic;
 
-  public FailurePolicy(Retry retry, FailureClasses failures, boolean deadLetters) {
+  public FailurePolicy(Retry retry, FailureClasses failureClasses, boolean hasDeadLetterTopic) {
     this.retry = retry;
-    this.failures = failures;
-    this.deadLetters = deadLetters;
+    this.failureClasses = failureClasses;
+    this.hasDeadLetterTopic = hasDeadLetterTopic;
   }
 
   /**
@@ -28,7 +28,7 @@ public final class FailurePolicy {
    * @param counts false if every call would have failed, as the circuit breaker knows
    * @param parks whether it waits for an operator instead of becoming a dead letter
    */
-  Disposition decide(
+  Disposition chooseDisposition(
       InFlightMessage message,
       Throwable failure,
       boolean counts,
@@ -37,16 +37,17 @@ public final class FailurePolicy {
     if (failure instanceof OutOfTurn) {
       return new Disposition.LetPass();
     }
-    if (Deferral.isAny(failure)) {
+    if (Deferral.isDeferral(failure)) {
       Duration delay = deferralDelay(message.attempts.deferrals(), random);
-      return new Disposition.Defer(failure instanceof ClaimBusy busy ? busy.atMost(delay) : delay);
+      return new Disposition.Defer(
+          failure instanceof ClaimBusy busy ? busy.capToRemainingLease(delay) : delay);
     }
     if (!counts) {
       return new Disposition.AwaitCircuit();
     }
-    Disposition next = failed(message.attempts.counted(), failure, random);
+    Disposition next = dispositionAfterFailures(message.attempts.usedAttempts(), failure, random);
     if (next instanceof Disposition.Hold
-        && failures.isRejected(failure)
+        && failureClasses.isRejected(failure)
         && message.delivery.hasDeadLetterRoute()) {
       return new Disposition.DeadLetter();
     }
@@ -56,19 +57,19 @@ public final class FailurePolicy {
   /**
    * Decides between a retry, a dead letter and holding the message, after this many failed calls.
    */
-  Disposition failed(int calls, Throwable failure, RandomGenerator random) {
-    if (mayYetSucceed(calls, failure)) {
+  Disposition dispositionAfterFailures(int calls, Throwable failure, RandomGenerator random) {
+    if (canRetry(calls, failure)) {
       return new Disposition.TryAgain(retry.delayAfter(calls, random));
     }
-    return deadLetters ? new Disposition.DeadLetter() : new Disposition.Hold(heldFor());
+    return hasDeadLetterTopic ? new Disposition.DeadLetter() : new Disposition.Hold(holdDelay());
   }
 
-  private boolean mayYetSucceed(int calls, Throwable failure) {
-    return !failures.isFatal(failure) && retry.allowsAfter(calls);
+  private boolean canRetry(int calls, Throwable failure) {
+    return !failureClasses.isFatal(failure) && retry.allowsAfter(calls);
   }
 
   /** The wait between retries of a message that cannot be dead-lettered. */
-  Duration heldFor() {
+  Duration holdDelay() {
     return retry.longest();
   }
 

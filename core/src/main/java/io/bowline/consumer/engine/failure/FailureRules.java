@@ -8,20 +8,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * What decides about failed messages, and where they go.
  *
- * @param deadLetters null without a dead-letter topic
- * @param parked null if keys are never parked
- * @param attempts null if no store counts attempts
+ * @param deadLetterSender null without a dead-letter topic
+ * @param parkedKeys null if keys are never parked
+ * @param attemptCounter null if no store counts attempts
  * @param random thread-safe
  */
 public record FailureRules(
     FailurePolicy policy,
-    @Nullable DeadLetterSender deadLetters,
-    @Nullable ParkedKeys parked,
-    @Nullable AttemptCounter attempts,
+    @Nullable DeadLetterSender deadLetterSender,
+    @Nullable ParkedKeys parkedKeys,
+    @Nullable AttemptCounter attemptCounter,
     RandomGenerator random) {
   void forgetAttempts(InFlightMessage message) {
-    if (attempts != null) {
-      attempts.done(message);
+    if (attemptCounter != null) {
+      attemptCounter.clearAttempts(message);
     }
   }
 }

@@ -11,22 +11,22 @@ public final class FailureText {
   /** Describes the failure in at most 1,500 characters, also if all of them must be escaped. */
   public static String of(Throwable failure) {
     String whole = withRootCause(failure);
-    String shown = UserText.shown(whole, 1_000);
-    return shown.length() <= 1_500 ? shown : UserText.shown(whole, 240);
+    String shown = UserText.truncateAndEscape(whole, 1_000);
+    return shown.length() <= 1_500 ? shown : UserText.truncateAndEscape(whole, 240);
   }
 
   private static String withRootCause(Throwable failure) {
-    String own = described(failure);
+    String own = describeClassAndMessage(failure);
     try {
-      String root = described(Causes.root(failure));
+      String root = describeClassAndMessage(Causes.root(failure));
       return own.contains(root) ? own : own + ", caused by " + root;
     } catch (RuntimeException | Error unreadable) { // user code may override getCause
       return own;
     }
   }
 
-  private static String described(Throwable failure) {
-    String text = DeadLetterCopy.reason(failure);
+  private static String describeClassAndMessage(Throwable failure) {
+    String text = DeadLetterCopy.exceptionMessageOf(failure);
     return failure.getClass().getName() + (text.isEmpty() ? "" : ": " + text);
   }
 }

@@ -8,19 +8,19 @@ import java.time.Duration;
 /** A place outside the memory and the broker where failed messages can wait. Thread-safe. */
 public interface LongWaits {
   /** Whether the message would spend this delay in the store instead of in memory. */
-  boolean takes(InFlightMessage front, Duration delay, Throwable failure);
+  boolean wouldStore(InFlightMessage front, Duration delay, Throwable failure);
 
   /**
-   * Takes over a queue for whose first message {@link #takes} is true, and retries it after the
-   * delay.
+   * Takes over a queue for whose first message {@link #wouldStore} is true, and retries it after
+   * the delay.
    */
   void retryAfter(KeyQueue queue, InFlightMessage front, Duration delay, Throwable failure);
 
   /** Whether a message that has failed permanently would wait in the store for an operator. */
-  boolean parks(InFlightMessage front);
+  boolean wouldPark(InFlightMessage front);
 
   /**
-   * Takes over and parks a queue for whose first message {@link #parks} is true.
+   * Takes over and parks a queue for whose first message {@link #wouldPark} is true.
    *
    * @param otherwise when that message is tried again if no more keys can be parked
    */

@@ -11,47 +11,47 @@ import org.jspecify.annotations.Nullable;
  * limited. It has no threads and no clock. Thread-safe.
  */
 public final class ParkedKeys {
-  private final int most;
-  private final Map<String, String> parked = new ConcurrentHashMap<>();
+  private final int maxKeys;
+  private final Map<String, String> messageIdByKey = new ConcurrentHashMap<>();
 
   /**
    * Starts with no key parked.
    *
-   * @param most how many keys can be parked at once
+   * @param maxKeys how many keys can be parked at once
    */
-  public ParkedKeys(int most) {
-    this.most = most;
+  public ParkedKeys(int maxKeys) {
+    this.maxKeys = maxKeys;
   }
 
   /** Parks a key for this message; false if the limit is reached and this key is not parked. */
-  synchronized boolean park(String key, String id) {
-    if (parked.size() >= most && !parked.containsKey(key)) {
+  synchronized boolean tryPark(String key, String id) {
+    if (messageIdByKey.size() >= maxKeys && !messageIdByKey.containsKey(key)) {
       return false;
     }
-    parked.putIfAbsent(key, id);
+    messageIdByKey.putIfAbsent(key, id);
     return true;
   }
 
   /** The id of the message that the key was parked for; null if it is not parked. */
-  @Nullable String parkedFor(String key) {
-    return parked.get(key);
+  @Nullable String causingMessageId(String key) {
+    return messageIdByKey.get(key);
   }
 
   /** Handles the key again; false if it was not parked. */
   public boolean unpark(String key) {
-    return parked.remove(key) != null;
+    return messageIdByKey.remove(key) != null;
   }
 
   /** The keys that are parked now. */
   public Set<String> keys() {
-    return Set.copyOf(parked.keySet());
+    return Set.copyOf(messageIdByKey.keySet());
   }
 
   public int size() {
-    return parked.size();
+    return messageIdByKey.size();
   }
 
-  int most() {
-    return most;
+  int maxKeys() {
+    return maxKeys;
   }
 }

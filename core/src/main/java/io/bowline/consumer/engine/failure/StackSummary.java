@@ -17,9 +17,9 @@ final class StackSummary {
   /** The most bytes of a summary in UTF-8, not counting its last character. */
   static final int MAX_BYTES = 2_000;
 
-  private static final int FRAMES = 6;
-  private static final int FRAMES_OF_A_CAUSE = 3;
-  private static final int CAUSES = 4;
+  private static final int MAX_FRAMES = 6;
+  private static final int MAX_FRAMES_PER_CAUSE = 3;
+  private static final int MAX_CAUSES = 4;
 
   private StackSummary() {}
 
@@ -27,23 +27,23 @@ final class StackSummary {
   static String of(Throwable failure) {
     List<Throwable> chain = new ArrayList<>();
     Throwable next = failure;
-    while (next != null && chain.size() <= CAUSES && !chain.contains(next)) {
+    while (next != null && chain.size() <= MAX_CAUSES && !chain.contains(next)) {
       chain.add(next);
       next = causeOf(next);
     }
     StringBuilder text = new StringBuilder();
     for (Throwable each : chain) {
       text.append(text.isEmpty() ? "" : " < ").append(each.getClass().getName());
-      int frames = text.indexOf(" < ") < 0 ? FRAMES : FRAMES_OF_A_CAUSE;
+      int frames = text.indexOf(" < ") < 0 ? MAX_FRAMES : MAX_FRAMES_PER_CAUSE;
       StackTraceElement[] trace = traceOf(each);
       for (int i = 0; i < Math.min(frames, trace.length); i++) {
-        append(trace[i], text);
+        appendFrame(trace[i], text);
       }
     }
-    return TruncatedText.within(MAX_BYTES, text.toString());
+    return TruncatedText.truncateToBytes(MAX_BYTES, text.toString());
   }
 
-  private static void append(StackTraceElement frame, StringBuilder text) {
+  private static void appendFrame(StackTraceElement frame, StringBuilder text) {
     text.append(" at ").append(frame.getClassName()).append('.').append(frame.getMethodName());
     if (frame.getLineNumber() >= 0) {
       text.append(':').append(frame.getLineNumber());

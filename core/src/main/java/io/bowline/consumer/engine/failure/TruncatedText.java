@@ -3,25 +3,25 @@ package io.bowline.consumer.engine.failure;
 
 /** Shortens text to a number of bytes, as headers need it, since brokers count bytes. Pure. */
 final class TruncatedText {
-  private static final String CUT = "…";
+  private static final String ELLIPSIS = "…";
 
   private TruncatedText() {}
 
   /** The text, or as much of it as fits into this many bytes of UTF-8, followed by {@code …}. */
-  static String within(int bytes, String text) {
+  static String truncateToBytes(int bytes, String text) {
     int used = 0;
     for (int i = 0; i < text.length(); ) {
       int point = text.codePointAt(i);
-      used += bytesOf(point);
+      used += utf8Length(point);
       if (used > bytes) {
-        return text.substring(0, i) + CUT;
+        return text.substring(0, i) + ELLIPSIS;
       }
       i += Character.charCount(point);
     }
     return text;
   }
 
-  private static int bytesOf(int point) {
+  private static int utf8Length(int point) {
     if (point < 0x80) {
       return 1;
     }

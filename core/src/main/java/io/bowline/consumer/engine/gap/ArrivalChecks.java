@@ -15,28 +15,28 @@ import org.slf4j.LoggerFactory;
 final class ArrivalChecks {
   private static final Logger log = LoggerFactory.getLogger(ArrivalChecks.class);
 
-  private final BodyCheck bodies;
+  private final BodyCheck bodyCheck;
   private final GapMeters meters;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** Creates the checks for the messages that arrive from this topic. */
   ArrivalChecks(String topic, GapMeters meters) {
-    this.bodies = new BodyCheck(topic);
+    this.bodyCheck = new BodyCheck(topic);
     this.meters = meters;
   }
 
-  void arrived(Received message) {
+  void checkStamp(Received message) {
     if (message.stampGarbled()) {
-      garbled(message);
+      reportGarbledStamp(message);
     } else if (message.stampMismatched()) {
-      mismatched(message);
+      reportMismatchedStamp(message);
     }
   }
 
-  private void mismatched(Received message) {
-    meters.mismatched();
-    boolean copied = bodies.look(message) == BodyCheck.Finding.OTHER_TOPIC;
-    if (warnings.allows(copied ? "topic" : "changed")) {
+  private void reportMismatchedStamp(Received message) {
+    meters.countMismatchedStamp();
+    boolean copied = bodyCheck.look(message) == BodyCheck.Finding.OTHER_TOPIC;
+    if (warningThrottle.allows(copied ? "topic" : "changed")) {
       log.warn(
           "{} {}. It is delivered under an id of its own, so duplicates that such a program writes"
               + " may be processed twice. Let it give its messages ids of their own, without the"
@@ -49,9 +49,9 @@ final class ArrivalChecks {
     }
   }
 
-  private void garbled(Received message) {
-    meters.garbled();
-    if (warnings.allows("garbled")) {
+  private void reportGarbledStamp(Received message) {
+    meters.countGarbledStamp();
+    if (warningThrottle.allows("garbled")) {
       log.warn(
           "{} has a bowline header that cannot be read, of another program or a newer version: it"
               + " is delivered without id and number. Logged at most once a minute",
@@ -60,14 +60,14 @@ final class ArrivalChecks {
   }
 
   /** Reports what the number of a message has shown. */
-  void saw(ArrivalKind sight, Received message) {
-    meters.saw(sight);
-    if (sight == ArrivalKind.ZOMBIE && warnings.allows("zombie")) {
+  void reportArrivalKind(ArrivalKind kind, Received message) {
+    meters.countArrival(kind);
+    if (kind == ArrivalKind.ZOMBIE && warningThrottle.allows("zombie")) {
       log.warn(
           "{} is new, but comes from a producer that another one has replaced: the old producer"
               + " should have been closed. Logged at most once a minute",
           message);
-    } else if (sight == ArrivalKind.OTHER_LANE && warnings.allows("lane")) {
+    } else if (kind == ArrivalKind.OTHER_LANE && warningThrottle.allows("lane")) {
       log.warn(
           "{} is in another lane than its producer chose, so that its number cannot be checked: a"
               + " program moved it. Logged at most once a minute",

@@ -28,10 +28,10 @@ final class BrokerLosses {
   private static final Logger log = LoggerFactory.getLogger(BrokerLosses.class);
 
   /** The most losses that are remembered here; beyond it the oldest is dropped. */
-  static final int MAX_KNOWN = 1_000;
+  static final int MAX_UNSAVED_LOSSES = 1_000;
 
   /** How often the store is asked while a loss is open or the store fails: every 10 s. */
-  private static final long READ_AGAIN_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long READ_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final String topic;
   private final String group;
@@ -39,20 +39,20 @@ final class BrokerLosses {
   private final GapReporter reporter;
   private final GapView view;
   private final SteadyClock clock;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * The losses that are not in the gap store. Without a store these are all reported losses,
    * including dismissed ones.
    */
-  private final Map<Gap.Chain, Gap> unsaved = new LinkedHashMap<>();
+  private final Map<Gap.Chain, Gap> unsavedLosses = new LinkedHashMap<>();
 
-  private final Set<Gap.Chain> undecided = new HashSet<>();
-  private List<Gap> saved = List.of();
-  private long nextRead;
+  private final Set<Gap.Chain> unpublishedChains = new HashSet<>();
+  private List<Gap> savedLosses = List.of();
+  private long nextReadNanos;
 
   /** Whether the store may have something that this member has not read. */
-  private boolean stale = true;
+  private boolean needsRefresh = true;
 
   BrokerLosses(GapSettings settings, GapReporter reporter, GapView view, SteadyClock clock) {
     this.topic = settings.topic();
@@ -61,13 +61,13 @@ final class BrokerLosses {
     this.reporter = reporter;
     this.view = view;
     this.clock = clock;
-    this.nextRead = clock.nanos();
+    this.nextReadNanos = clock.nanos();
   }
 
   /**
    * Logs and saves a loss. Does not throw.
    *
-   * @return its gap, to be {@linkplain #publish published} or {@linkplain #withdraw withdrawn};
+   * @return its gap, to be {@linkplain #publish published} or {@linkplain #withdrawLoss withdrawn};
    *     null if it was known
    */
   @Nullable Gap add(Loss loss) {
@@ -76,30 +76,30 @@ final class BrokerLosses {
     long messages = loss.messages();
     Gap gap =
         new Gap(chain, Math.min(1, messages), messages, List.of(), clock.instant(), State.GAP);
-    Gap known = unsaved.get(chain);
-    if ((known != null && known.to() >= messages) || !isNews(gap)) {
+    Gap known = unsavedLosses.get(chain);
+    if ((known != null && known.to() >= messages) || !saveAndCheckIfNew(gap)) {
       return null;
     }
     log.warn("Messages lost at the broker: {}. {}", gap, loss.detail());
-    undecided.add(chain);
+    unpublishedChains.add(chain);
     return gap;
   }
 
   /** Reports a loss that was added. */
   void publish(Gap gap) {
-    undecided.remove(gap.chain());
-    refresh();
+    unpublishedChains.remove(gap.chain());
+    syncStoreAndView();
     reporter.publish(gap);
   }
 
   /** Closes a loss that was added, since its messages are reported by their numbers. */
-  void withdraw(Gap gap) {
-    undecided.remove(gap.chain());
-    unsaved.put(gap.chain(), closed(gap));
-    refresh();
+  void withdrawLoss(Gap gap) {
+    unpublishedChains.remove(gap.chain());
+    unsavedLosses.put(gap.chain(), asDismissed(gap));
+    syncStoreAndView();
   }
 
-  private static Gap closed(Gap gap) {
+  private static Gap asDismissed(Gap gap) {
     return new Gap(gap.chain(), gap.from(), gap.to(), List.of(), gap.since(), State.DISMISSED);
   }
 
@@ -107,70 +107,70 @@ final class BrokerLosses {
    * Saves a loss, and returns whether it is new. While the store fails, a loss counts as new and is
    * kept in memory.
    */
-  private boolean isNews(Gap gap) {
+  private boolean saveAndCheckIfNew(Gap gap) {
     if (store != null) {
       try {
         boolean news = store.saveLoss(gap);
-        unsaved.remove(gap.chain());
+        unsavedLosses.remove(gap.chain());
         return news;
       } catch (RuntimeException failure) {
-        warnOf(failure);
+        logStoreFailure(failure);
       }
     }
-    unsaved.put(gap.chain(), gap);
-    if (unsaved.size() > MAX_KNOWN) {
-      unsaved.remove(unsaved.keySet().iterator().next());
+    unsavedLosses.put(gap.chain(), gap);
+    if (unsavedLosses.size() > MAX_UNSAVED_LOSSES) {
+      unsavedLosses.remove(unsavedLosses.keySet().iterator().next());
     }
     return true;
   }
 
   /** Lanes were assigned: the member that has left may have saved losses. */
-  void assigned() {
-    stale = true;
+  void onLanesAssigned() {
+    needsRefresh = true;
   }
 
   /** Exchanges losses with the store, if that is due. */
-  void attend() {
-    if (stale && store != null && clock.nanos() - nextRead >= 0) {
-      refresh();
+  void syncIfDue() {
+    if (needsRefresh && store != null && clock.nanos() - nextReadNanos >= 0) {
+      syncStoreAndView();
     }
   }
 
   /** Tries once more to save what the store has not taken. */
   void close() {
-    if (!unsaved.isEmpty()) {
-      refresh();
+    if (!unsavedLosses.isEmpty()) {
+      syncStoreAndView();
     }
   }
 
-  private void refresh() {
+  private void syncStoreAndView() {
     if (store != null) {
       try {
         saveAll(store);
-        saved = store.losses(topic, group);
-        stale = !saved.isEmpty(); // another member may dismiss them
+        savedLosses = store.losses(topic, group);
+        needsRefresh = !savedLosses.isEmpty(); // another member may dismiss them
       } catch (RuntimeException failure) {
-        stale = true;
-        warnOf(failure);
+        needsRefresh = true;
+        logStoreFailure(failure);
       }
-      nextRead = clock.nanos() + READ_AGAIN_NANOS;
+      nextReadNanos = clock.nanos() + READ_INTERVAL_NANOS;
     }
     Map<Gap.Chain, Gap> all = new LinkedHashMap<>();
-    saved.forEach(gap -> all.put(gap.chain(), gap));
-    all.putAll(unsaved);
-    all.keySet().removeAll(undecided);
-    view.showLosses(all.values().stream().filter(gap -> gap.state() == State.GAP).toList());
+    savedLosses.forEach(gap -> all.put(gap.chain(), gap));
+    all.putAll(unsavedLosses);
+    all.keySet().removeAll(unpublishedChains);
+    view.setBrokerLosses(all.values().stream().filter(gap -> gap.state() == State.GAP).toList());
   }
 
   private void saveAll(GapStore to) {
-    for (Gap gap : List.copyOf(unsaved.values())) {
+    for (Gap gap : List.copyOf(unsavedLosses.values())) {
       to.saveLoss(gap);
-      unsaved.remove(gap.chain());
+      unsavedLosses.remove(gap.chain());
     }
   }
 
-  private void warnOf(RuntimeException failure) {
-    if (warnings.allows("store")) {
+  private void logStoreFailure(RuntimeException failure) {
+    if (warningThrottle.allows("store")) {
       log.warn(
           "The losses of group {} of {} cannot be saved in or read from its gap store; retried"
               + " every 10 s. Logged at most once a minute",
@@ -186,23 +186,23 @@ final class BrokerLosses {
    * @throws RuntimeException if the store fails: it stays open
    */
   Dismissal dismiss(Gap gap, String reason) {
-    Gap closed = closed(gap);
+    Gap closed = asDismissed(gap);
     boolean open;
     if (store == null) {
-      Gap known = unsaved.get(gap.chain());
+      Gap known = unsavedLosses.get(gap.chain());
       open = known != null && known.state() == State.GAP && known.to() <= gap.to();
       if (open) {
-        unsaved.put(gap.chain(), closed);
+        unsavedLosses.put(gap.chain(), closed);
       }
     } else {
       saveAll(store);
       open = store.saveLoss(closed);
     }
-    refresh();
+    syncStoreAndView();
     if (!open) {
       return Dismissal.NOT_OPEN;
     }
-    log.info("Gap dismissed: {}. Reason: {}", gap, UserText.escaped(reason));
+    log.info("Gap dismissed: {}. Reason: {}", gap, UserText.escape(reason));
     reporter.publish(closed);
     return Dismissal.DISMISSED;
   }

@@ -21,7 +21,7 @@ public final class ConsumerGaps {
     view = new GapView(clock);
     reporter = new GapReporter(settings.listener(), threads, meters, view);
     losses = new BrokerLosses(settings, reporter, view, clock);
-    meters.open(view);
+    meters.registerGauges(view);
   }
 
   /** The open gaps, for any thread. */
@@ -33,6 +33,6 @@ public final class ConsumerGaps {
   public void close() {
     losses.close();
     view.close();
-    reporter.finish();
+    reporter.finishListenerCalls();
   }
 }

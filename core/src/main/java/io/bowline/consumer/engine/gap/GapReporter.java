@@ -25,21 +25,21 @@ final class GapReporter {
   private static final Logger log = LoggerFactory.getLogger(GapReporter.class);
 
   /** How often the view is updated: 100 ms. */
-  private static final long SHOW_EVERY_MILLIS = 100;
+  private static final long VIEW_UPDATE_INTERVAL_MILLIS = 100;
 
   /** How long a closing consumer waits for its listener: 5 s. */
-  private static final Duration LAST_CALLS = Duration.ofSeconds(5);
+  private static final Duration LISTENER_DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
   /** The calls of the listener that have not ended. */
-  private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
+  private final Queue<Call> pendingListenerCalls = new ConcurrentLinkedQueue<>();
 
   private final @Nullable GapListener listener;
   private final HandlerThreads threads;
   private final GapMeters meters;
   private final GapView view;
-  private final OncePerMinute warnings = new OncePerMinute();
-  private long shown;
-  private long shownAt;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private long shownChangeCount;
+  private long viewUpdatedAtMillis;
 
   GapReporter(
       @Nullable GapListener listener, HandlerThreads threads, GapMeters meters, GapView view) {
@@ -54,22 +54,22 @@ final class GapReporter {
       log.warn("Missing numbers: {}", found.gap());
       publish(found.gap());
     } else if (news instanceof GapNews.Changed changed) {
-      changed(changed.gap());
+      reportChangedGap(changed.gap());
     } else if (news instanceof GapNews.Unchecked unchecked) {
-      unchecked(unchecked);
+      reportUncheckedNumbers(unchecked);
     } else if (news instanceof GapNews.Forgotten forgotten) {
-      forgotten(forgotten);
+      reportForgottenRun(forgotten);
     } else if (news instanceof GapNews.Dropped dropped) {
-      dropped(dropped);
+      reportDroppedGap(dropped);
     }
   }
 
-  private void changed(Gap gap) {
+  private void reportChangedGap(Gap gap) {
     if (gap.state() == State.GAP) {
       log.info("A further key of a reported gap is known: {}", gap);
       GapListener to = listener;
       if (to != null) {
-        callSoon(() -> to.onChange(gap), gap);
+        callListenerAsync(() -> to.onChange(gap), gap);
       }
       return;
     }
@@ -80,37 +80,37 @@ final class GapReporter {
     publish(gap);
   }
 
-  private void unchecked(GapNews.Unchecked numbers) {
-    meters.unchecked(numbers.absent());
-    if (warnings.allows("unchecked")) {
+  private void reportUncheckedNumbers(GapNews.Unchecked numbers) {
+    meters.countUncheckedNumbers(numbers.absentCount());
+    if (warningThrottle.allows("unchecked")) {
       log.warn(
           "Not checked for loss: {} of the numbers {} to {} of {} had not arrived when checking"
               + " began. They may be late, or stored before the first message that this member"
               + " received. Logged at most once a minute",
-          numbers.absent(),
+          numbers.absentCount(),
           numbers.first(),
           numbers.last(),
-          UserText.escaped(numbers.chain()));
+          UserText.escape(numbers.chain()));
     }
   }
 
-  private void forgotten(GapNews.Forgotten run) {
-    meters.unchecked(1); // the count of absent numbers is unknown
-    if (warnings.allows("forgotten")) {
+  private void reportForgottenRun(GapNews.Forgotten run) {
+    meters.countUncheckedNumbers(1); // the count of absent numbers is unknown
+    if (warningThrottle.allows("forgotten")) {
       log.warn(
           "Not checked for loss: the numbers before {} of {}. Nothing is known of this run of the"
               + " producer, whose state may have been removed after many newer runs. Logged at most"
               + " once a minute",
           run.number(),
-          UserText.escaped(run.chain()));
+          UserText.escape(run.chain()));
     }
   }
 
-  private void dropped(GapNews.Dropped dropped) {
+  private void reportDroppedGap(GapNews.Dropped dropped) {
     if (!dropped.stored() && dropped.gap().state() == State.SUSPECT) {
-      meters.unchecked(GapView.numbers(dropped.gap()));
+      meters.countUncheckedNumbers(GapView.countMissingNumbers(dropped.gap()));
     }
-    if (warnings.allows("dropped")) {
+    if (warningThrottle.allows("dropped")) {
       log.warn(
           "Too many gaps are open, so this consumer no longer lists {}. {} Dismiss the gaps that"
               + " are dealt with. Logged at most once a minute",
@@ -121,53 +121,53 @@ final class GapReporter {
 
   /** Reports a gap that was logged already. */
   void publish(Gap gap) {
-    meters.reported(gap);
+    meters.countGap(gap);
     GapListener to = listener;
     if (to != null) {
       boolean named = gap.state() == State.GAP;
-      callSoon(named ? () -> to.onGap(gap) : () -> to.onChange(gap), gap);
+      callListenerAsync(named ? () -> to.onGap(gap) : () -> to.onChange(gap), gap);
     }
   }
 
   /** Reports a producer that stopped without being closed. */
   void report(Silence silence) {
-    log.warn("A producer stopped without being closed: {}", UserText.escaped(silence));
+    log.warn("A producer stopped without being closed: {}", UserText.escape(silence));
     GapListener to = listener;
     if (to != null) {
-      callSoon(() -> to.onSilence(silence), silence);
+      callListenerAsync(() -> to.onSilence(silence), silence);
     }
   }
 
-  private void callSoon(Runnable listener, Record what) {
+  private void callListenerAsync(Runnable listener, Record what) {
     Call call = new Call(listener, what);
-    calls.add(call);
+    pendingListenerCalls.add(call);
     threads.execute(call);
   }
 
   /** One call of the listener, made by the first thread that gets to it. */
   private final class Call implements Runnable {
     private final Runnable listener;
-    private final Record what;
-    private final AtomicBoolean begun = new AtomicBoolean();
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final Record event;
+    private final AtomicBoolean started = new AtomicBoolean();
+    private final CountDownLatch completion = new CountDownLatch(1);
 
-    Call(Runnable listener, Record what) {
+    Call(Runnable listener, Record event) {
       this.listener = listener;
-      this.what = what;
+      this.event = event;
     }
 
     @Override
     public void run() {
-      if (!begun.compareAndSet(false, true)) {
+      if (!started.compareAndSet(false, true)) {
         return;
       }
       try {
         listener.run();
       } catch (RuntimeException failure) {
-        log.warn("The gap listener failed on {}", what, failure);
+        log.warn("The gap listener failed on {}", event, failure);
       } finally {
-        calls.remove(this);
-        ended.countDown();
+        pendingListenerCalls.remove(this);
+        completion.countDown();
       }
     }
   }
@@ -176,27 +176,28 @@ final class GapReporter {
    * Completes the calls of the listener before the handler threads are stopped. They get a thread
    * of their own, since all handlers may hang.
    */
-  void finish() {
-    List<Call> open = List.copyOf(calls);
+  void finishListenerCalls() {
+    List<Call> open = List.copyOf(pendingListenerCalls);
     if (!open.isEmpty()) {
-      threads.runApart(
+      threads.runOnExtraThread(
           () -> open.forEach(Call::run),
-          open.stream().map(call -> call.ended).toList(),
-          LAST_CALLS);
+          open.stream().map(call -> call.completion).toList(),
+          LISTENER_DRAIN_TIMEOUT);
     }
   }
 
   /** Updates the view if the open gaps have changed. */
-  void show(GapDetector detector, long now) {
-    if (detector.changes() != shown && now - shownAt >= SHOW_EVERY_MILLIS) {
-      shown = detector.changes();
-      shownAt = now;
-      view.show(detector.open());
+  void updateView(GapDetector detector, long now) {
+    if (detector.changeCount() != shownChangeCount
+        && now - viewUpdatedAtMillis >= VIEW_UPDATE_INTERVAL_MILLIS) {
+      shownChangeCount = detector.changeCount();
+      viewUpdatedAtMillis = now;
+      view.setSequenceGaps(detector.openGaps());
     }
   }
 
-  void showNothing() {
-    shown = 0; // the next subscription has a new detector
-    view.show(List.of());
+  void clearView() {
+    shownChangeCount = 0; // the next subscription has a new detector
+    view.setSequenceGaps(List.of());
   }
 }

@@ -37,62 +37,66 @@ public final class GapStoreClaims implements SavedChains {
   private static final Logger log = LoggerFactory.getLogger(GapStoreClaims.class);
 
   /** The wait after a failure of the store: 1 s. */
-  private static final long SAVE_AGAIN_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long SAVE_RETRY_DELAY_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
    * The pause between two saves is this many times the duration of a save, which spares the store
    * and the polls.
    */
-  private static final int REST_FACTOR = 9;
+  private static final int SAVE_PAUSE_FACTOR = 9;
 
   /** The longest pause between two saves, which delays acknowledgements: 100 ms. */
-  private static final long LONGEST_REST_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long MAX_SAVE_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
 
   /** A lane with more chains than this is read in full only once, if it is claimed repeatedly. */
-  private static final int FEW_CHAINS = 32;
+  private static final int MAX_CHAINS_FOR_FULL_READ = 32;
 
   /** After how many new chains the old ones of a lane are removed. */
-  private static final int TRIM_EVERY = 500;
+  private static final int NEW_CHAINS_PER_TRIM = 500;
 
   private final GapStore store;
   private final String topic;
   private final String group;
   private final SteadyClock clock;
-  private final BooleanSupplier silent;
-  private final Map<Integer, Claim> claims = new HashMap<>();
-  private final Map<Integer, List<ChainState>> unsaved = new HashMap<>();
-  private final Set<Integer> refused = new HashSet<>();
-  private final Set<Integer> withHistory = new HashSet<>();
+  private final BooleanSupplier storeIsUnresponsive;
+  private final Map<Integer, Claim> claimsByLane = new HashMap<>();
+  private final Map<Integer, List<ChainState>> unsavedChainsByLane = new HashMap<>();
+  private final Set<Integer> lanesClaimedByOthers = new HashSet<>();
+  private final Set<Integer> lanesWithManyChains = new HashSet<>();
 
   /** How many chains were added to each lane since it was trimmed. */
-  private final Map<Integer, Integer> added = new HashMap<>();
+  private final Map<Integer, Integer> newChainCountByLane = new HashMap<>();
 
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * Waits for a save that runs on another thread. Until it has, the claims and the unsaved states
    * stay as they are.
    */
-  private @Nullable Supplier<Saved> background;
+  private @Nullable Supplier<Saved> backgroundSaveResult;
 
-  private Future<?> running = CompletableFuture.completedFuture(null);
-  private long nextSave;
-  private long failedAt;
-  private boolean failed;
+  private Future<?> runningSave = CompletableFuture.completedFuture(null);
+  private long nextSaveNanos;
+  private long failedAtNanos;
+  private boolean lastSaveFailed;
 
   /** The lane of the last request to the store for a single lane, if that request has thrown. */
-  @Nullable Integer unanswered;
+  @Nullable Integer laneOfFailedRequest;
 
   /**
    * Starts without any claim.
    *
-   * @param silent whether the store has not answered its last probe. After a failed save the store
-   *     is not called meanwhile, since each call could block the polling thread for a connection
-   *     timeout
+   * @param storeIsUnresponsive whether the store has not answered its last probe. After a failed
+   *     save the store is not called meanwhile, since each call could block the polling thread for
+   *     a connection timeout
    */
   public GapStoreClaims(
-      GapStore store, String topic, String group, SteadyClock clock, BooleanSupplier silent) {
-    this.silent = silent;
+      GapStore store,
+      String topic,
+      String group,
+      SteadyClock clock,
+      BooleanSupplier storeIsUnresponsive) {
+    this.storeIsUnresponsive = storeIsUnresponsive;
     this.store = store;
     this.topic = topic;
     this.group = group;
@@ -101,15 +105,15 @@ public final class GapStoreClaims implements SavedChains {
 
   /** A call of the store that has returned; times are in nanoseconds. */
   private record Saved(
-      List<GapStore.Change> changes, Set<GroupLane> refused, long began, long ended) {}
+      List<GapStore.Change> changes, Set<GroupLane> refusedLanes, long startNanos, long endNanos) {}
 
   /** The claim of a lane; null if there is none. */
-  @Nullable Claim of(int lane) {
-    return claims.get(lane);
+  @Nullable Claim claimOf(int lane) {
+    return claimsByLane.get(lane);
   }
 
-  Set<Integer> lanes() {
-    return Set.copyOf(claims.keySet());
+  Set<Integer> claimedLanes() {
+    return Set.copyOf(claimsByLane.keySet());
   }
 
   /**
@@ -117,61 +121,65 @@ public final class GapStoreClaims implements SavedChains {
    *
    * @throws RuntimeException if the store fails
    */
-  Claim take(int lane) {
-    asks(lane);
+  Claim claimLane(int lane) {
+    beginLaneRequest(lane);
     Claim claim = store.claim(new GroupLane(topic, group, lane));
-    if (claim.chains().size() > FEW_CHAINS) {
-      withHistory.add(lane);
+    if (claim.chains().size() > MAX_CHAINS_FOR_FULL_READ) {
+      lanesWithManyChains.add(lane);
     }
-    return taken(lane, claim);
+    return rememberClaim(lane, claim);
   }
 
-  /** Whether a lane has so many chains that it should be {@linkplain #takePart claimed in part}. */
-  boolean hasHistory(int lane) {
-    return withHistory.contains(lane);
+  /**
+   * Whether a lane has so many chains that it should be {@linkplain #claimLanePartially claimed in
+   * part}.
+   */
+  boolean hasManyChains(int lane) {
+    return lanesWithManyChains.contains(lane);
   }
 
-  /** Claims a lane like {@link #take}, with only the open chains and those of these stamps. */
-  Claim takePart(int lane, Stream<Stamp> stamps) {
+  /** Claims a lane like {@link #claimLane}, with only the open chains and those of these stamps. */
+  Claim claimLanePartially(int lane, Stream<Stamp> stamps) {
     Set<Gap.Chain> wanted =
         stamps
             .map(stamp -> new Gap.Chain(topic, group, stamp.source(), stamp.epoch(), lane))
             .collect(Collectors.toSet());
-    asks(lane);
-    return taken(lane, store.claimPart(new GroupLane(topic, group, lane), wanted));
+    beginLaneRequest(lane);
+    return rememberClaim(lane, store.claimPart(new GroupLane(topic, group, lane), wanted));
   }
 
-  private Claim taken(int lane, Claim claim) {
-    unanswered = null;
-    claims.put(lane, new Claim(claim.lane(), claim.number(), List.of())); // the history is large
-    unsaved.remove(lane);
-    refused.remove(lane);
+  private Claim rememberClaim(int lane, Claim claim) {
+    laneOfFailedRequest = null;
+    claimsByLane.put(
+        lane, new Claim(claim.lane(), claim.number(), List.of())); // the history is large
+    unsavedChainsByLane.remove(lane);
+    lanesClaimedByOthers.remove(lane);
     return claim;
   }
 
   @Override
   public @Nullable ChainState load(Gap.Chain chain) {
-    awaitBackground();
-    for (ChainState state : unsaved.getOrDefault(chain.lane(), List.of())) {
+    awaitBackgroundSave();
+    for (ChainState state : unsavedChainsByLane.getOrDefault(chain.lane(), List.of())) {
       if (state.epoch() == chain.epoch() && state.source().equals(chain.source())) {
         return state;
       }
     }
-    asks(chain.lane());
+    beginLaneRequest(chain.lane());
     ChainState state = store.find(chain).orElse(null);
-    unanswered = null;
+    laneOfFailedRequest = null;
     return state;
   }
 
   @Override
-  public void added(int lane) {
-    added.merge(lane, 1, Integer::sum);
+  public void onChainAdded(int lane) {
+    newChainCountByLane.merge(lane, 1, Integer::sum);
   }
 
-  private void asks(int lane) {
-    awaitBackground();
-    unanswered = lane;
-    if (failed && silent.getAsBoolean()) {
+  private void beginLaneRequest(int lane) {
+    awaitBackgroundSave();
+    laneOfFailedRequest = lane;
+    if (lastSaveFailed && storeIsUnresponsive.getAsBoolean()) {
       throw new IllegalStateException(
           "Lane " + lane + " of " + topic + " cannot be claimed: the gap store does not answer");
     }
@@ -180,11 +188,14 @@ public final class GapStoreClaims implements SavedChains {
   /**
    * Adds states that are to be saved. It must not be called while a save runs in the background.
    */
-  public void changed(Map<Integer, List<ChainState>> states) {
-    states.forEach((lane, chains) -> unsaved.merge(lane, chains, GapStoreClaims::newest));
+  public void addUnsavedStates(Map<Integer, List<ChainState>> states) {
+    states.forEach(
+        (lane, chains) ->
+            unsavedChainsByLane.merge(lane, chains, GapStoreClaims::mergeKeepingNewest));
   }
 
-  private static List<ChainState> newest(List<ChainState> earlier, List<ChainState> later) {
+  private static List<ChainState> mergeKeepingNewest(
+      List<ChainState> earlier, List<ChainState> later) {
     List<ChainState> all = new ArrayList<>(earlier);
     for (ChainState chain : later) {
       all.removeIf(old -> old.epoch() == chain.epoch() && old.source().equals(chain.source()));
@@ -195,15 +206,17 @@ public final class GapStoreClaims implements SavedChains {
 
   /** Saves all changed chains, and returns whether nothing is left unsaved. */
   public boolean save() {
-    awaitBackground();
-    if (failed && (clock.nanos() - failedAt < SAVE_AGAIN_NANOS || silent.getAsBoolean())) {
+    awaitBackgroundSave();
+    if (lastSaveFailed
+        && (clock.nanos() - failedAtNanos < SAVE_RETRY_DELAY_NANOS
+            || storeIsUnresponsive.getAsBoolean())) {
       return false;
     }
-    if (unsaved.isEmpty()) {
-      return refused.isEmpty();
+    if (unsavedChainsByLane.isEmpty()) {
+      return lanesClaimedByOthers.isEmpty();
     }
-    apply(() -> saveAll(changes()));
-    return !failed && refused.isEmpty();
+    applySaveResult(() -> saveAll(collectUnsavedChanges()));
+    return !lastSaveFailed && lanesClaimedByOthers.isEmpty();
   }
 
   /**
@@ -211,42 +224,44 @@ public final class GapStoreClaims implements SavedChains {
    * failed; whether it did. The next {@link #save} returns the result.
    */
   boolean saveInBackground(Machine machine, Executor thread) {
-    if (failed || unsaved.isEmpty() || !refused.isEmpty()) {
+    if (lastSaveFailed || unsavedChainsByLane.isEmpty() || !lanesClaimedByOthers.isEmpty()) {
       return false;
     }
-    List<GapStore.Change> changes = changes();
+    List<GapStore.Change> changes = collectUnsavedChanges();
     CompletableFuture<Saved> result = CompletableFuture.supplyAsync(() -> saveAll(changes), thread);
-    running = result;
-    background = () -> machine.join(result);
+    runningSave = result;
+    backgroundSaveResult = () -> machine.join(result);
     return true;
   }
 
   /** Whether {@link #save} would have to wait for a save in the background. */
   boolean isSaving() {
-    return !running.isDone();
+    return !runningSave.isDone();
   }
 
-  private void awaitBackground() {
-    Supplier<Saved> result = background;
+  private void awaitBackgroundSave() {
+    Supplier<Saved> result = backgroundSaveResult;
     if (result != null) {
-      background = null;
-      apply(result);
+      backgroundSaveResult = null;
+      applySaveResult(result);
     }
   }
 
-  private void apply(Supplier<Saved> call) {
+  private void applySaveResult(Supplier<Saved> call) {
     try {
       Saved saved = call.get();
-      saved.refused.forEach(lane -> refused.add(lane.lane()));
-      unsaved.keySet().retainAll(refused);
+      saved.refusedLanes.forEach(lane -> lanesClaimedByOthers.add(lane.lane()));
+      unsavedChainsByLane.keySet().retainAll(lanesClaimedByOthers);
       saved.changes.forEach(change -> trimIfDue(change.claim()));
-      nextSave =
-          saved.ended + Math.min(LONGEST_REST_NANOS, REST_FACTOR * (saved.ended - saved.began));
-      failed = false;
+      nextSaveNanos =
+          saved.endNanos
+              + Math.min(
+                  MAX_SAVE_PAUSE_NANOS, SAVE_PAUSE_FACTOR * (saved.endNanos - saved.startNanos));
+      lastSaveFailed = false;
     } catch (RuntimeException failure) {
-      failed = true;
-      failedAt = clock.nanos();
-      if (warnings.allows("store")) {
+      lastSaveFailed = true;
+      failedAtNanos = clock.nanos();
+      if (warningThrottle.allows("store")) {
         log.warn(
             "The progress of group {} of {} cannot be saved in its gap store: nothing is"
                 + " acknowledged until it is; retried every second. Logged at most once a minute",
@@ -257,11 +272,11 @@ public final class GapStoreClaims implements SavedChains {
     }
   }
 
-  private List<GapStore.Change> changes() {
+  private List<GapStore.Change> collectUnsavedChanges() {
     List<GapStore.Change> changes = new ArrayList<>();
-    unsaved.forEach(
+    unsavedChainsByLane.forEach(
         (lane, chains) -> {
-          Claim claim = claims.get(lane);
+          Claim claim = claimsByLane.get(lane);
           if (claim != null) {
             changes.add(new GapStore.Change(claim, chains));
           }
@@ -278,29 +293,29 @@ public final class GapStoreClaims implements SavedChains {
 
   private void trimIfDue(Claim claim) {
     int lane = claim.lane().lane();
-    if (added.getOrDefault(lane, 0) < TRIM_EVERY) {
+    if (newChainCountByLane.getOrDefault(lane, 0) < NEW_CHAINS_PER_TRIM) {
       return;
     }
-    added.remove(lane);
-    withHistory.add(lane);
+    newChainCountByLane.remove(lane);
+    lanesWithManyChains.add(lane);
     try {
       store.trim(claim);
     } catch (RuntimeException failure) {
-      if (warnings.allows("trim")) {
+      if (warningThrottle.allows("trim")) {
         log.warn(
             "Old runs of producers cannot be removed from the gap store of group {} of {}: retried"
                 + " after {} more. Logged at most once a minute",
             group,
             topic,
-            TRIM_EVERY,
+            NEW_CHAINS_PER_TRIM,
             failure);
       }
     }
   }
 
   /** Whether the last save was so recent that further changes should be collected first. */
-  boolean rests() {
-    return clock.nanos() < nextSave;
+  boolean isPausingBetweenSaves() {
+    return clock.nanos() < nextSaveNanos;
   }
 
   /**
@@ -309,20 +324,20 @@ public final class GapStoreClaims implements SavedChains {
    * @throws RuntimeException if the store fails
    */
   public boolean save(Integer lane) {
-    Claim claim = claims.get(lane);
-    List<ChainState> chains = unsaved.get(lane);
-    asks(lane);
+    Claim claim = claimsByLane.get(lane);
+    List<ChainState> chains = unsavedChainsByLane.get(lane);
+    beginLaneRequest(lane);
     boolean saved = claim == null || chains == null || store.save(claim, chains);
-    unanswered = null;
+    laneOfFailedRequest = null;
     if (saved) {
-      unsaved.remove(lane);
+      unsavedChainsByLane.remove(lane);
     }
     return saved;
   }
 
   /** Whether no other member has claimed the lane since; also true if the store does not answer. */
-  boolean isCurrent(int lane) {
-    Claim claim = claims.get(lane);
+  boolean isClaimCurrent(int lane) {
+    Claim claim = claimsByLane.get(lane);
     try {
       return claim == null || store.save(claim, List.of());
     } catch (RuntimeException unknown) {
@@ -332,15 +347,15 @@ public final class GapStoreClaims implements SavedChains {
   }
 
   /** A lane that another member has claimed; null if there is none. */
-  @Nullable Integer refused() {
-    return refused.isEmpty() ? null : refused.iterator().next();
+  @Nullable Integer anyLaneClaimedByOthers() {
+    return lanesClaimedByOthers.isEmpty() ? null : lanesClaimedByOthers.iterator().next();
   }
 
   /** Drops the claims and unsaved states of lanes that were revoked or lost. */
-  void forget(Set<Integer> lanes) {
-    awaitBackground();
-    claims.keySet().removeAll(lanes);
-    unsaved.keySet().removeAll(lanes);
-    refused.removeAll(lanes);
+  void forgetLanes(Set<Integer> lanes) {
+    awaitBackgroundSave();
+    claimsByLane.keySet().removeAll(lanes);
+    unsavedChainsByLane.keySet().removeAll(lanes);
+    lanesClaimedByOthers.removeAll(lanes);
   }
 }

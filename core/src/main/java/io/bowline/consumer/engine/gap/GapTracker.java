@@ -49,64 +49,67 @@ public final class GapTracker {
   private static final long SILENCE_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** How often to check whether lanes with open gaps have moved to another member: 1 s. */
-  private static final long CHECK_INTERVAL_MILLIS = 1_000;
+  private static final long OWNER_CHECK_INTERVAL_MILLIS = 1_000;
 
   /** How often the store is asked for dismissals while a gap is open: every 10 s. */
-  private static final long DISMISSALS_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long DISMISSAL_CHECK_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final GapSettings settings;
   private final SteadyClock clock;
   private final Machine machine;
-  private final ExecutorService saver;
+  private final ExecutorService saveExecutor;
   private final GapView view;
-  private final HeldMessages held;
+  private final HeldMessages heldMessages;
   private final GapReporter reporter;
   private final BrokerLosses losses;
-  private final ArrivalChecks checks;
+  private final ArrivalChecks arrivalChecks;
   private final @Nullable GapStoreClaims claims;
 
   /** Assigned lanes that are not claimed in the store yet. */
-  private final Set<Integer> fresh = new HashSet<>();
+  private final Set<Integer> unclaimedLanes = new HashSet<>();
 
-  private final Set<Integer> ours = new HashSet<>();
-  private final List<UnsavedDismissal> onceSaved = new ArrayList<>();
-  private @Nullable RotatingLanes turns;
+  private final Set<Integer> assignedLanes = new HashSet<>();
+  private final List<UnsavedDismissal> unsavedDismissals = new ArrayList<>();
+  private @Nullable RotatingLanes rotatingLanes;
   private GapDetector detector;
-  private LossesAwaitingNumbers awaited;
-  private List<InFlightMessage> completed = new ArrayList<>();
+  private LossesAwaitingNumbers lossesAwaitingNumbers;
+  private List<InFlightMessage> messagesAwaitingSave = new ArrayList<>();
 
   /** The processed messages that a save in the background covers. */
-  private List<InFlightMessage> beingSaved = List.of();
+  private List<InFlightMessage> messagesBeingSaved = List.of();
 
-  private BooleanSupplier compacts = () -> false;
+  private BooleanSupplier isTopicCompacted = () -> false;
   private boolean compactionLogged;
-  private boolean detects;
-  private boolean saves;
-  private long now;
-  private long silenceCheckedAt;
-  private long ownersCheckedAt;
-  private long dismissalsDue;
+  private boolean detectsGaps;
+  private boolean savesProgress;
+  private long nowMillis;
+  private long silenceCheckedAtNanos;
+  private long ownersCheckedAtMillis;
+  private long nextDismissalCheckNanos;
 
   /** A dismissal that is answered once it is saved under this claim of its lane. */
-  private record UnsavedDismissal(Asked asked, GapStore.@Nullable Claim claim) {}
+  private record UnsavedDismissal(Asked request, GapStore.@Nullable Claim claim) {}
 
   public GapTracker(
-      ConsumerGaps gaps, HeldMessages held, Machine machine, BooleanSupplier storeIsSilent) {
+      ConsumerGaps gaps,
+      HeldMessages heldMessages,
+      Machine machine,
+      BooleanSupplier storeIsSilent) {
     this.machine = machine;
-    this.saver =
+    this.saveExecutor =
         machine.pool(
             1,
-            Threads.daemons("bowline-gaps-" + gaps.settings.group()),
+            Threads.daemonFactory("bowline-gaps-" + gaps.settings.group()),
             (save, closed) -> save.run());
     this.settings = gaps.settings;
     this.clock = gaps.clock;
     this.view = gaps.view;
     this.losses = gaps.losses;
-    this.held = held;
+    this.heldMessages = heldMessages;
     this.reporter = gaps.reporter;
-    this.checks = new ArrivalChecks(settings.topic(), gaps.meters);
+    this.arrivalChecks = new ArrivalChecks(settings.topic(), gaps.meters);
     this.detector = new GapDetector(settings.topic(), settings.group(), GapDetector.DEFAULT_GRACE);
-    this.awaited = new LossesAwaitingNumbers(losses, 0);
+    this.lossesAwaitingNumbers = new LossesAwaitingNumbers(losses, 0);
     GapStore store = settings.store();
     this.claims =
         store == null
@@ -115,22 +118,22 @@ public final class GapTracker {
   }
 
   /** Starts to detect gaps, as far as the subscription allows that. */
-  public void begin(Subscription subscription) {
+  public void startTracking(Subscription subscription) {
     LossFacts facts = Capabilities.lossFacts(subscription);
     detector = new GapDetector(settings.topic(), settings.group(), facts.maxLateness(), claims);
-    awaited = new LossesAwaitingNumbers(losses, facts.maxLateness().toMillis());
-    compacts = facts::isCompacted;
+    lossesAwaitingNumbers = new LossesAwaitingNumbers(losses, facts.maxLateness().toMillis());
+    isTopicCompacted = facts::isCompacted;
     if (facts.isFiltered()) {
-      logFilter();
+      logDetectionDisabledByFilter();
       return;
     }
     boolean inTurns = !subscription.holdsLanesAlone() && facts.deliversInTurns();
     if (inTurns && claims != null) {
-      turns = new RotatingLanes(subscription, detector, claims, held);
+      rotatingLanes = new RotatingLanes(subscription, detector, claims, heldMessages);
     }
-    detects = subscription.holdsLanesAlone() || turns != null;
-    saves = detects && claims != null;
-    if (!detects && (settings.listener() != null || claims != null)) {
+    detectsGaps = subscription.holdsLanesAlone() || rotatingLanes != null;
+    savesProgress = detectsGaps && claims != null;
+    if (!detectsGaps && (settings.listener() != null || claims != null)) {
       log.warn(
           "Group {} of {}: lost messages are NOT detected, since this broker shares a lane among"
               + " members, and numbers that another member received would look missing{}",
@@ -140,7 +143,7 @@ public final class GapTracker {
     }
   }
 
-  private void logFilter() {
+  private void logDetectionDisabledByFilter() {
     boolean wanted = settings.listener() != null || claims != null;
     log.atLevel(wanted ? Level.WARN : Level.INFO)
         .log(
@@ -154,24 +157,26 @@ public final class GapTracker {
   }
 
   /** Whether processed messages are saved before they are acknowledged. */
-  public boolean saves() {
-    return saves;
+  public boolean savesProgress() {
+    return savesProgress;
   }
 
   /** Whether a failure of the gap store has kept this member from claiming a lane. */
-  public boolean couldNotClaim() {
-    return claims != null && claims.unanswered != null;
+  public boolean hasFailedClaim() {
+    return claims != null && claims.laneOfFailedRequest != null;
   }
 
   /**
    * Repeats the claim that has failed, unless its lane has moved on, and returns whether it failed
    * again.
    */
-  public boolean stillCannotClaim() {
-    Integer lane = claims == null ? null : claims.unanswered;
+  public boolean retryOfClaimFails() {
+    Integer lane = claims == null ? null : claims.laneOfFailedRequest;
     try {
-      if (claims != null && lane != null && (turns != null || ours.contains(lane))) {
-        var unused = claims.take(lane);
+      if (claims != null
+          && lane != null
+          && (rotatingLanes != null || assignedLanes.contains(lane))) {
+        var unused = claims.claimLane(lane);
       }
       return false;
     } catch (RuntimeException failure) {
@@ -180,32 +185,32 @@ public final class GapTracker {
     }
   }
 
-  public void assigned(Set<Integer> lanes) {
-    ours.addAll(lanes);
-    fresh.addAll(lanes);
-    losses.assigned();
+  public void onLanesAssigned(Set<Integer> lanes) {
+    assignedLanes.addAll(lanes);
+    unclaimedLanes.addAll(lanes);
+    losses.onLanesAssigned();
   }
 
   /** The transport has learned of a loss. */
-  public void missed(Loss loss) {
+  public void onBrokerLoss(Loss loss) {
     Gap gap = losses.add(loss);
     if (gap == null) {
       return;
     }
-    boolean held = turns != null || ours.contains(loss.lane());
-    if (detects && held && loss.cause() == Gap.Cause.RETENTION && loss.messages() > 0) {
-      awaited.add(gap);
+    boolean held = rotatingLanes != null || assignedLanes.contains(loss.lane());
+    if (detectsGaps && held && loss.cause() == Gap.Cause.RETENTION && loss.messages() > 0) {
+      lossesAwaitingNumbers.add(gap);
     } else {
       losses.publish(gap);
     }
   }
 
   /** The messages of a poll are about to be added. */
-  public void arriving() {
-    now = clock.millis();
-    if (turns != null && !turns.arriving()) {
-      turns = null;
-      detects = false;
+  public void beginArrivals() {
+    nowMillis = clock.millis();
+    if (rotatingLanes != null && !rotatingLanes.beginBatch()) {
+      rotatingLanes = null;
+      detectsGaps = false;
       log.warn(
           "Group {} of {}: lost messages are NOT detected any more, since the broker does not"
               + " deliver this group in order",
@@ -215,51 +220,54 @@ public final class GapTracker {
   }
 
   /** A message of this batch has arrived. */
-  public void arrived(Delivery delivery, Received message, List<Delivery> batch) {
-    checks.arrived(message);
-    if (!detects) {
+  public void onMessageArrived(Delivery delivery, Received message, List<Delivery> batch) {
+    arrivalChecks.checkStamp(message);
+    if (!detectsGaps) {
       return;
     }
     int lane = delivery.lane();
-    taken(lane, batch);
-    checks.saw(detector.arrived(lane, message, delivery.attempt() > 1, now), message);
+    prepareLaneForArrival(lane, batch);
+    arrivalChecks.reportArrivalKind(
+        detector.onMessageArrived(lane, message, delivery.attempt() > 1, nowMillis), message);
   }
 
-  public void arrived(Delivery delivery, Watermark mark, List<Delivery> batch) {
-    if (detects) {
-      taken(delivery.lane(), batch);
-      detector.marked(delivery.lane(), mark, delivery.attempt() > 1, now);
+  public void onWatermarkArrived(Delivery delivery, Watermark mark, List<Delivery> batch) {
+    if (detectsGaps) {
+      prepareLaneForArrival(delivery.lane(), batch);
+      detector.onWatermarkArrived(delivery.lane(), mark, delivery.attempt() > 1, nowMillis);
     }
   }
 
   /** The consumer has received everything that the broker had of these lanes. */
-  public void caughtUp(IntPredicate lanes) {
+  public void onCaughtUp(IntPredicate lanes) {
     long asked = clock.nanos();
     // If members take turns, messages that do not arrive here may go to another one.
-    if (!detects || turns != null || asked - silenceCheckedAt < SILENCE_CHECK_NANOS) {
+    if (!detectsGaps
+        || rotatingLanes != null
+        || asked - silenceCheckedAtNanos < SILENCE_CHECK_NANOS) {
       return;
     }
-    silenceCheckedAt = asked;
+    silenceCheckedAtNanos = asked;
     Set<Integer> read = new HashSet<>();
-    ours.stream().filter(lanes::test).forEach(read::add);
-    detector.silent(clock.millis(), read::contains).forEach(reporter::report);
+    assignedLanes.stream().filter(lanes::test).forEach(read::add);
+    detector.takeSilentProducers(clock.millis(), read::contains).forEach(reporter::report);
   }
 
-  private void taken(int lane, List<Delivery> batch) {
-    awaited.arrived(lane, now);
-    if (turns != null) {
-      turns.arrived(lane, batch, completed, now);
-    } else if (saves) {
-      claimed(lane);
+  private void prepareLaneForArrival(int lane, List<Delivery> batch) {
+    lossesAwaitingNumbers.onArrival(lane, nowMillis);
+    if (rotatingLanes != null) {
+      rotatingLanes.onMessageArrived(lane, batch, messagesAwaitingSave, nowMillis);
+    } else if (savesProgress) {
+      ensureLaneClaimed(lane);
     }
   }
 
-  private void claimed(int lane) {
-    if (claims != null && claims.of(lane) == null) {
-      GapStore.Claim claim = claims.take(lane);
-      detector.restore(lane, claim.chains(), clock.millis());
+  private void ensureLaneClaimed(int lane) {
+    if (claims != null && claims.claimOf(lane) == null) {
+      GapStore.Claim claim = claims.claimLane(lane);
+      detector.restoreLane(lane, claim.chains(), clock.millis());
       if (claim.number() > 1) {
-        detector.ownerSavedToo(lane);
+        detector.markSavedByPreviousOwner(lane);
       }
     }
   }
@@ -270,34 +278,34 @@ public final class GapTracker {
    * @throws IllegalStateException if another member has claimed a lane that the broker still
    *     assigns to this one: the consumer must join the group again
    */
-  public void report() {
-    failIfRefused();
-    losses.attend();
-    if (detects && saves && turns == null && !fresh.isEmpty()) {
-      fresh.forEach(this::claimed); // shows open gaps of idle lanes too
-      fresh.clear();
+  public void reportGaps() {
+    failIfLaneClaimedByOthers();
+    losses.syncIfDue();
+    if (detectsGaps && savesProgress && rotatingLanes == null && !unclaimedLanes.isEmpty()) {
+      unclaimedLanes.forEach(this::ensureLaneClaimed); // shows open gaps of idle lanes too
+      unclaimedLanes.clear();
     }
     long moment = clock.millis();
-    if (compacts.getAsBoolean()) {
+    if (isTopicCompacted.getAsBoolean()) {
       logCompaction();
-      detector.expectNothing(moment);
+      detector.discardSuspectedGaps(moment);
     }
-    List<GapNews> news = detector.news(moment);
-    awaited.decide(detector, moment);
+    List<GapNews> news = detector.takeNews(moment);
+    lossesAwaitingNumbers.withdrawOrPublish(detector, moment);
     for (GapNews one : news) {
-      if (turns == null
+      if (rotatingLanes == null
           || !(one instanceof GapNews.Found found)
-          || turns.isOurs(found.gap().lane(), completed, moment)) {
+          || rotatingLanes.verifyOwnership(found.gap().lane(), messagesAwaitingSave, moment)) {
         reporter.report(one);
       }
     }
-    if (turns != null
+    if (rotatingLanes != null
         && !view.gaps().isEmpty()
-        && moment - ownersCheckedAt >= CHECK_INTERVAL_MILLIS) {
-      ownersCheckedAt = moment;
-      checkOwners(turns);
+        && moment - ownersCheckedAtMillis >= OWNER_CHECK_INTERVAL_MILLIS) {
+      ownersCheckedAtMillis = moment;
+      checkOwners(rotatingLanes);
     }
-    reporter.show(detector, moment);
+    reporter.updateView(detector, moment);
   }
 
   private void logCompaction() {
@@ -312,9 +320,9 @@ public final class GapTracker {
     }
   }
 
-  private void failIfRefused() {
-    Integer refused = claims == null ? null : claims.refused();
-    if (refused != null && turns == null) {
+  private void failIfLaneClaimedByOthers() {
+    Integer refused = claims == null ? null : claims.anyLaneClaimedByOthers();
+    if (refused != null && rotatingLanes == null) {
       throw new IllegalStateException(
           "Lane "
               + refused
@@ -328,23 +336,23 @@ public final class GapTracker {
 
   private void checkOwners(RotatingLanes taken) {
     for (Gap gap : view.gaps()) {
-      taken.isOurs(gap.lane(), completed, ownersCheckedAt);
+      taken.verifyOwnership(gap.lane(), messagesAwaitingSave, ownersCheckedAtMillis);
     }
   }
 
   /** A message was processed, and is acknowledged after that is saved. */
-  public void completed(InFlightMessage inFlight) {
+  public void onMessageProcessed(InFlightMessage inFlight) {
     int lane = inFlight.lane.lane;
-    if (turns != null) {
-      turns.completes(inFlight, completed, clock.millis());
+    if (rotatingLanes != null) {
+      rotatingLanes.onMessageProcessed(inFlight, messagesAwaitingSave, clock.millis());
     }
-    detector.completed(lane, inFlight.message, inFlight.isSetAside());
-    completed.add(inFlight);
+    detector.markCompleted(lane, inFlight.message, inFlight.isDeadLetteredOrShed());
+    messagesAwaitingSave.add(inFlight);
   }
 
   /** Whether more processed messages should be collected, so that they share one save. */
-  public boolean collects() {
-    return claims != null && turns == null && claims.rests();
+  public boolean isCollectingForNextSave() {
+    return claims != null && rotatingLanes == null && claims.isPausingBetweenSaves();
   }
 
   /**
@@ -352,16 +360,16 @@ public final class GapTracker {
    *
    * @param waits whether to wait for a running one
    */
-  public List<InFlightMessage> savedInBackground(boolean waits) {
-    if (claims == null || beingSaved.isEmpty() || (!waits && claims.isSaving())) {
+  public List<InFlightMessage> takeSavedInBackground(boolean waits) {
+    if (claims == null || messagesBeingSaved.isEmpty() || (!waits && claims.isSaving())) {
       return List.of();
     }
-    List<InFlightMessage> covered = beingSaved;
-    beingSaved = List.of();
+    List<InFlightMessage> covered = messagesBeingSaved;
+    messagesBeingSaved = List.of();
     if (claims.save()) {
       return covered;
     }
-    completed.addAll(0, covered);
+    messagesAwaitingSave.addAll(0, covered);
     return List.of();
   }
 
@@ -370,63 +378,63 @@ public final class GapTracker {
    * changes.
    */
   public boolean saveInBackground() {
-    if (beingSaved.isEmpty()
+    if (messagesBeingSaved.isEmpty()
         && claims != null
-        && turns == null
-        && onceSaved.isEmpty()
-        && !completed.isEmpty()) {
-      claims.changed(detector.takeChanged());
-      if (claims.saveInBackground(machine, saver)) {
-        beingSaved = completed;
-        completed = new ArrayList<>();
+        && rotatingLanes == null
+        && unsavedDismissals.isEmpty()
+        && !messagesAwaitingSave.isEmpty()) {
+      claims.addUnsavedStates(detector.takeChangedStates());
+      if (claims.saveInBackground(machine, saveExecutor)) {
+        messagesBeingSaved = messagesAwaitingSave;
+        messagesAwaitingSave = new ArrayList<>();
       }
     }
-    return !beingSaved.isEmpty();
+    return !messagesBeingSaved.isEmpty();
   }
 
   /**
    * Saves all changes, once no save runs in the background; returns the messages that may now be
    * acknowledged.
    */
-  public List<InFlightMessage> saved() {
+  public List<InFlightMessage> saveAndTakeMessages() {
     if (claims != null) {
-      claims.changed(detector.takeChanged());
+      claims.addUnsavedStates(detector.takeChangedStates());
       if (!claims.save()) {
-        if (turns != null) {
-          turns.refused(completed, clock.millis());
+        if (rotatingLanes != null) {
+          rotatingLanes.onSavesRefused(messagesAwaitingSave, clock.millis());
         }
         return List.of();
       }
     }
     List<Asked> dropped = answerSavedDismissals();
-    if (turns != null) {
-      turns.saved();
+    if (rotatingLanes != null) {
+      rotatingLanes.releaseTemporaryClaims();
     }
-    dropped.forEach(view::repeat);
-    if (completed.isEmpty()) {
+    dropped.forEach(view::requeueDismissal);
+    if (messagesAwaitingSave.isEmpty()) {
       return List.of();
     }
-    List<InFlightMessage> saved = completed;
-    completed = new ArrayList<>();
+    List<InFlightMessage> saved = messagesAwaitingSave;
+    messagesAwaitingSave = new ArrayList<>();
     return saved;
   }
 
   /** Carries out dismissals that other threads have requested, or that are in the store. */
-  public void attend() {
-    if (saves && !view.gaps().isEmpty() && clock.nanos() >= dismissalsDue) {
-      dismissalsDue = clock.nanos() + DISMISSALS_NANOS;
-      dismissStored();
+  public void processDismissals() {
+    if (savesProgress && !view.gaps().isEmpty() && clock.nanos() >= nextDismissalCheckNanos) {
+      nextDismissalCheckNanos = clock.nanos() + DISMISSAL_CHECK_INTERVAL_NANOS;
+      applyStoredDismissals();
     }
-    for (Asked asked = view.next(); asked != null; asked = view.next()) {
+    for (Asked asked = view.pollDismissal(); asked != null; asked = view.pollDismissal()) {
       try {
-        dismiss(asked);
+        applyDismissal(asked);
       } catch (RuntimeException failure) { // the store failed: nothing has changed
-        asked.failed(failure);
+        asked.completeExceptionally(failure);
       }
     }
   }
 
-  private void dismissStored() {
+  private void applyStoredDismissals() {
     GapStore store = settings.store();
     List<Gap> open =
         view.gaps().stream()
@@ -437,40 +445,42 @@ public final class GapTracker {
     }
     try {
       open.stream()
-          .filter(StoredGaps.dismissed(store, settings.topic(), settings.group()))
+          .filter(StoredGaps.readDismissals(store, settings.topic(), settings.group()))
           .forEach(
-              gap -> dismiss(new Asked(gap, "see the log of changes", new CompletableFuture<>())));
+              gap ->
+                  applyDismissal(
+                      new Asked(gap, "see the log of changes", new CompletableFuture<>())));
     } catch (RuntimeException failure) {
       log.debug("The dismissals of group {} cannot be read now", settings.group(), failure);
     }
   }
 
-  private void dismiss(Asked asked) {
+  private void applyDismissal(Asked asked) {
     if (asked.gap().cause() != Gap.Cause.UNKNOWN) {
-      asked.became(losses.dismiss(asked.gap(), asked.reason()));
+      asked.complete(losses.dismiss(asked.gap(), asked.reason()));
       return;
     }
     int lane = asked.gap().lane();
-    if (!detects || (turns == null && !ours.contains(lane))) {
-      asked.became(Dismissal.NOT_HELD);
+    if (!detectsGaps || (rotatingLanes == null && !assignedLanes.contains(lane))) {
+      asked.complete(Dismissal.NOT_HELD);
       return;
     }
-    if (turns != null) {
-      turns.wanted(lane, completed, clock.millis());
-    } else if (saves) {
-      claimed(lane);
+    if (rotatingLanes != null) {
+      rotatingLanes.claimForDismissal(lane, messagesAwaitingSave, clock.millis());
+    } else if (savesProgress) {
+      ensureLaneClaimed(lane);
     }
-    detector.load(asked.gap(), clock.millis());
-    if (!detector.explain(asked.gap(), State.DISMISSED)) {
-      asked.became(asked.repeated() ? Dismissal.DISMISSED : Dismissal.NOT_OPEN);
+    detector.loadChainOf(asked.gap(), clock.millis());
+    if (!detector.closeGap(asked.gap(), State.DISMISSED)) {
+      asked.complete(asked.repeated() ? Dismissal.DISMISSED : Dismissal.NOT_OPEN);
       return;
     }
-    log.info("Gap dismissed: {}. Reason: {}", asked.gap(), UserText.escaped(asked.reason()));
-    detector.news(clock.millis()).forEach(reporter::report);
-    if (saves && claims != null) {
-      onceSaved.add(new UnsavedDismissal(asked, claims.of(lane)));
+    log.info("Gap dismissed: {}. Reason: {}", asked.gap(), UserText.escape(asked.reason()));
+    detector.takeNews(clock.millis()).forEach(reporter::report);
+    if (savesProgress && claims != null) {
+      unsavedDismissals.add(new UnsavedDismissal(asked, claims.claimOf(lane)));
     } else {
-      asked.became(Dismissal.DISMISSED);
+      asked.complete(Dismissal.DISMISSED);
     }
   }
 
@@ -479,39 +489,39 @@ public final class GapTracker {
    * again since, so that their change may have been dropped.
    */
   private List<Asked> answerSavedDismissals() {
-    if (claims == null || onceSaved.isEmpty()) {
+    if (claims == null || unsavedDismissals.isEmpty()) {
       return List.of();
     }
     List<Asked> dropped = new ArrayList<>();
-    for (UnsavedDismissal one : onceSaved) {
-      if (Objects.equals(one.claim, claims.of(one.asked.gap().lane()))) {
-        one.asked.became(Dismissal.DISMISSED);
+    for (UnsavedDismissal one : unsavedDismissals) {
+      if (Objects.equals(one.claim, claims.claimOf(one.request.gap().lane()))) {
+        one.request.complete(Dismissal.DISMISSED);
       } else {
-        dropped.add(one.asked);
+        dropped.add(one.request);
       }
     }
-    onceSaved.clear();
+    unsavedDismissals.clear();
     return dropped;
   }
 
   /** Stops tracking, because the subscription has given up all its lanes. */
-  public void end() {
-    saver.shutdown();
-    detects = false;
-    awaited.publish(lane -> true);
-    onceSaved.forEach(one -> one.asked.became(Dismissal.NOT_HELD));
-    onceSaved.clear();
-    reporter.showNothing();
+  public void stopTracking() {
+    saveExecutor.shutdown();
+    detectsGaps = false;
+    lossesAwaitingNumbers.publishLossesOf(lane -> true);
+    unsavedDismissals.forEach(one -> one.request.complete(Dismissal.NOT_HELD));
+    unsavedDismissals.clear();
+    reporter.clearView();
   }
 
   /** Drops the state of lanes that were revoked or lost. */
-  public void forget(Set<Integer> lanes) {
-    awaited.publish(lanes::contains);
-    ours.removeAll(lanes);
-    fresh.removeAll(lanes);
-    detector.forget(lanes);
+  public void forgetLanes(Set<Integer> lanes) {
+    lossesAwaitingNumbers.publishLossesOf(lanes::contains);
+    assignedLanes.removeAll(lanes);
+    unclaimedLanes.removeAll(lanes);
+    detector.forgetLanes(lanes);
     if (claims != null) {
-      claims.forget(lanes);
+      claims.forgetLanes(lanes);
     }
   }
 }

@@ -20,29 +20,30 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GapView {
   /** The most gaps that are listed: reported ones before suspected ones, the oldest first. */
-  static final int MAX_SHOWN = 1_000;
+  static final int MAX_LISTED_GAPS = 1_000;
 
   /** The most dismissals that may wait. */
-  static final int MAX_ASKED = 1_000;
+  static final int MAX_PENDING_DISMISSALS = 1_000;
 
-  private static final Shown NOTHING = new Shown(List.of(), 0, 0, Long.MAX_VALUE);
+  private static final Shown EMPTY_SNAPSHOT = new Shown(List.of(), 0, 0, Long.MAX_VALUE);
 
   private final Clock clock;
-  private final Queue<Asked> asked = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger waiting = new AtomicInteger();
-  private volatile Shown shown = NOTHING;
+  private final Queue<Asked> pendingDismissals = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger pendingDismissalCount = new AtomicInteger();
+  private volatile Shown snapshot = EMPTY_SNAPSHOT;
   private volatile boolean closed;
 
   /**
-   * The open gaps in the numbers of producers. Like {@link #losses}, confined to the polling
+   * The open gaps in the numbers of producers. Like {@link #brokerLosses}, confined to the polling
    * thread.
    */
-  private List<Gap> numbered = List.of();
+  private List<Gap> sequenceGaps = List.of();
 
-  private List<Gap> losses = List.of();
+  private List<Gap> brokerLosses = List.of();
 
   /** One state of the view. Its time is in milliseconds since 1970. */
-  private record Shown(List<Gap> gaps, long suspects, long missing, long oldest) {}
+  private record Shown(
+      List<Gap> gaps, long suspectedCount, long missingCount, long oldestSinceMillis) {}
 
   /**
    * A requested dismissal. The future is completed on another thread than the polling thread, which
@@ -55,11 +56,11 @@ public final class GapView {
       this(gap, reason, answer, false);
     }
 
-    void became(Dismissal what) {
+    void complete(Dismissal what) {
       answer.completeAsync(() -> what);
     }
 
-    void failed(RuntimeException failure) {
+    void completeExceptionally(RuntimeException failure) {
       var unused =
           answer.completeAsync(
               () -> {
@@ -73,84 +74,84 @@ public final class GapView {
   }
 
   /** Sets the open gaps in the numbers of producers. */
-  void show(List<Gap> open) {
-    numbered = open;
-    showAll();
+  void setSequenceGaps(List<Gap> open) {
+    sequenceGaps = open;
+    rebuildSnapshot();
   }
 
   /** Sets the open losses that the broker revealed, which are listed first. */
-  void showLosses(List<Gap> open) {
-    losses = open;
-    showAll();
+  void setBrokerLosses(List<Gap> open) {
+    brokerLosses = open;
+    rebuildSnapshot();
   }
 
-  private void showAll() {
-    List<Gap> open = new ArrayList<>(losses);
-    open.addAll(numbered);
+  private void rebuildSnapshot() {
+    List<Gap> open = new ArrayList<>(brokerLosses);
+    open.addAll(sequenceGaps);
     long suspects = 0;
     long missing = 0;
     long oldest = Long.MAX_VALUE;
     for (Gap gap : open) {
       if (gap.state() == State.GAP) {
-        missing += numbers(gap);
+        missing += countMissingNumbers(gap);
         oldest = Math.min(oldest, gap.since().toEpochMilli());
       } else {
-        suspects += numbers(gap);
+        suspects += countMissingNumbers(gap);
       }
     }
-    List<Gap> first = List.copyOf(open.subList(0, Math.min(open.size(), MAX_SHOWN)));
-    shown = new Shown(first, suspects, missing, oldest);
+    List<Gap> first = List.copyOf(open.subList(0, Math.min(open.size(), MAX_LISTED_GAPS)));
+    snapshot = new Shown(first, suspects, missing, oldest);
   }
 
   /** The count of missing numbers of a gap: of its lane, or else of its keys, or else 1. */
-  static long numbers(Gap gap) {
+  static long countMissingNumbers(Gap gap) {
     return gap.from() > 0
         ? gap.to() - gap.from() + 1
-        : Math.max(1, gap.keys().stream().mapToLong(GapView::numbers).sum());
+        : Math.max(1, gap.keys().stream().mapToLong(GapView::countMissingNumbers).sum());
   }
 
-  private static long numbers(KeyNumbers key) {
+  private static long countMissingNumbers(KeyNumbers key) {
     return key.to() - key.from() + 1;
   }
 
   /** Queues a dismissal again, whose change may not be saved. Called by the polling thread. */
-  void repeat(Asked dismissal) {
-    waiting.incrementAndGet();
-    asked.add(new Asked(dismissal.gap, dismissal.reason, dismissal.answer, true));
+  void requeueDismissal(Asked dismissal) {
+    pendingDismissalCount.incrementAndGet();
+    pendingDismissals.add(new Asked(dismissal.gap, dismissal.reason, dismissal.answer, true));
   }
 
   public List<Gap> gaps() {
-    return shown.gaps;
+    return snapshot.gaps;
   }
 
-  double suspects() {
-    return shown.suspects;
+  double suspectedCount() {
+    return snapshot.suspectedCount;
   }
 
-  double missing() {
-    return shown.missing;
+  double missingCount() {
+    return snapshot.missingCount;
   }
 
   /** The age of the oldest gap; 0 without one. */
-  double oldestSeconds() {
-    long oldest = shown.oldest;
+  double oldestGapAgeSeconds() {
+    long oldest = snapshot.oldestSinceMillis;
     return oldest == Long.MAX_VALUE ? 0 : Math.max(0, clock.millis() - oldest) / 1_000.0;
   }
 
   /** Asks the polling thread to dismiss a gap. */
-  public CompletableFuture<Dismissal> dismiss(Gap gap, String reason) {
-    if (waiting.incrementAndGet() > MAX_ASKED) {
-      waiting.decrementAndGet();
+  public CompletableFuture<Dismissal> requestDismissal(Gap gap, String reason) {
+    if (pendingDismissalCount.incrementAndGet() > MAX_PENDING_DISMISSALS) {
+      pendingDismissalCount.decrementAndGet();
       return CompletableFuture.failedFuture(
           new IllegalStateException(
               "Dismissing "
                   + gap
                   + ": "
-                  + MAX_ASKED
+                  + MAX_PENDING_DISMISSALS
                   + " dismissals wait for the polling thread already. Wait for those first"));
     }
     CompletableFuture<Dismissal> answer = new CompletableFuture<>();
-    asked.add(new Asked(gap, reason, answer));
+    pendingDismissals.add(new Asked(gap, reason, answer));
     if (closed) {
       close();
     }
@@ -158,10 +159,10 @@ public final class GapView {
   }
 
   /** Takes the next requested dismissal; null if there is none. */
-  @Nullable Asked next() {
-    Asked next = asked.poll();
+  @Nullable Asked pollDismissal() {
+    Asked next = pendingDismissals.poll();
     if (next != null) {
-      waiting.decrementAndGet();
+      pendingDismissalCount.decrementAndGet();
     }
     return next;
   }
@@ -169,9 +170,9 @@ public final class GapView {
   /** Empties the view and refuses the pending dismissals, because the consumer is closed. */
   public void close() {
     closed = true;
-    shown = NOTHING;
-    for (Asked left = next(); left != null; left = next()) {
-      left.became(Dismissal.NOT_HELD);
+    snapshot = EMPTY_SNAPSHOT;
+    for (Asked left = pollDismissal(); left != null; left = pollDismissal()) {
+      left.complete(Dismissal.NOT_HELD);
     }
   }
 }

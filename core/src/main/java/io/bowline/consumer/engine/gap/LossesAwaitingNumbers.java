@@ -14,82 +14,82 @@ import java.util.function.IntPredicate;
  */
 final class LossesAwaitingNumbers {
   /** How long the next message of the lane is waited for: 10 s. */
-  private static final long NEXT_MESSAGE_MILLIS = 10_000;
+  private static final long NEXT_MESSAGE_TIMEOUT_MILLIS = 10_000;
 
   /** How long further messages of the lane may take to confirm the missing numbers: 1 s. */
   private static final long CONFIRMATION_MILLIS = 1_000;
 
   private final BrokerLosses losses;
-  private final long grace;
-  private final List<Waiting> waiting = new ArrayList<>();
+  private final long graceMillis;
+  private final List<Waiting> waitingLosses = new ArrayList<>();
 
   private static final class Waiting {
     final Gap loss;
-    long until;
-    boolean followed;
+    long deadlineMillis;
+    boolean laterMessageArrived;
 
     Waiting(Gap loss) {
       this.loss = loss;
-      this.until = loss.since().toEpochMilli() + NEXT_MESSAGE_MILLIS;
+      this.deadlineMillis = loss.since().toEpochMilli() + NEXT_MESSAGE_TIMEOUT_MILLIS;
     }
   }
 
   /**
    * Starts with no loss waiting.
    *
-   * @param grace the time after which the detector reports missing numbers
+   * @param graceMillis the time after which the detector reports missing numbers
    */
-  LossesAwaitingNumbers(BrokerLosses losses, long grace) {
+  LossesAwaitingNumbers(BrokerLosses losses, long graceMillis) {
     this.losses = losses;
-    this.grace = grace;
+    this.graceMillis = graceMillis;
   }
 
   void add(Gap loss) {
-    publish(lane -> lane == loss.lane());
-    waiting.add(new Waiting(loss));
+    publishLossesOf(lane -> lane == loss.lane());
+    waitingLosses.add(new Waiting(loss));
   }
 
   /** A message or watermark of this lane arrived. */
-  void arrived(int lane, long now) {
-    for (int i = 0; i < waiting.size(); i++) {
-      Waiting one = waiting.get(i);
-      if (one.loss.lane() == lane && !one.followed) {
-        one.followed = true;
-        one.until = now + grace + CONFIRMATION_MILLIS;
+  void onArrival(int lane, long now) {
+    for (int i = 0; i < waitingLosses.size(); i++) {
+      Waiting one = waitingLosses.get(i);
+      if (one.loss.lane() == lane && !one.laterMessageArrived) {
+        one.laterMessageArrived = true;
+        one.deadlineMillis = now + graceMillis + CONFIRMATION_MILLIS;
       }
     }
   }
 
   /** Withdraws the losses that the detector has found whole, and publishes overdue ones. */
-  void decide(GapDetector detector, long now) {
-    if (waiting.isEmpty()) {
+  void withdrawOrPublish(GapDetector detector, long now) {
+    if (waitingLosses.isEmpty()) {
       return;
     }
-    List<Gap> found = detector.open();
-    for (Waiting one : List.copyOf(waiting)) {
-      if (numbers(found, one.loss) >= one.loss.to()) {
-        waiting.remove(one);
-        losses.withdraw(one.loss);
-      } else if (now >= one.until) {
-        publish(lane -> lane == one.loss.lane());
+    List<Gap> found = detector.openGaps();
+    for (Waiting one : List.copyOf(waitingLosses)) {
+      if (countMissingSinceLoss(found, one.loss) >= one.loss.to()) {
+        waitingLosses.remove(one);
+        losses.withdrawLoss(one.loss);
+      } else if (now >= one.deadlineMillis) {
+        publishLossesOf(lane -> lane == one.loss.lane());
       }
     }
   }
 
-  private static long numbers(List<Gap> found, Gap loss) {
+  private static long countMissingSinceLoss(List<Gap> found, Gap loss) {
     long since = loss.since().toEpochMilli();
     return found.stream()
         .filter(gap -> gap.state() == Gap.State.GAP && gap.lane() == loss.lane())
         .filter(gap -> gap.since().toEpochMilli() >= since)
-        .mapToLong(GapView::numbers)
+        .mapToLong(GapView::countMissingNumbers)
         .sum();
   }
 
   /** Publishes the waiting losses of these lanes at once. */
-  void publish(IntPredicate lanes) {
-    for (Waiting one : List.copyOf(waiting)) {
+  void publishLossesOf(IntPredicate lanes) {
+    for (Waiting one : List.copyOf(waitingLosses)) {
       if (lanes.test(one.loss.lane())) {
-        waiting.remove(one);
+        waitingLosses.remove(one);
         losses.publish(one.loss);
       }
     }

@@ -32,7 +32,7 @@ public record NeededGapStore(GapStore store, String topic, String group) impleme
    * is full, so members must not leave earlier.
    */
   @Override
-  public boolean explains(Standstill standstill) {
-    return !standstill.handling() && standstill.unsaved();
+  public boolean canExplain(Standstill standstill) {
+    return !standstill.handlerRunning() && standstill.awaitingGapSave();
   }
 }

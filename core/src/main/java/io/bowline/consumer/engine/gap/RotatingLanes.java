@@ -25,38 +25,42 @@ public final class RotatingLanes {
   private final Subscription subscription;
   private final GapDetector detector;
   private final GapStoreClaims claims;
-  private final HeldMessages held;
+  private final HeldMessages heldMessages;
 
   /** The lanes of the current batch. */
-  private final Set<Integer> begun = new HashSet<>();
+  private final Set<Integer> lanesOfCurrentBatch = new HashSet<>();
 
   /** Lanes that were claimed only to save something, and belong to another member or to none. */
-  private final Set<Integer> visited = new HashSet<>();
+  private final Set<Integer> temporarilyClaimedLanes = new HashSet<>();
 
   public RotatingLanes(
-      Subscription subscription, GapDetector detector, GapStoreClaims claims, HeldMessages held) {
+      Subscription subscription,
+      GapDetector detector,
+      GapStoreClaims claims,
+      HeldMessages heldMessages) {
     this.subscription = subscription;
     this.detector = detector;
     this.claims = claims;
-    this.held = held;
+    this.heldMessages = heldMessages;
   }
 
   /**
    * Begins a batch, and returns whether the broker still passes its lanes from member to member.
    */
-  public boolean arriving() {
-    begun.clear();
+  public boolean beginBatch() {
+    lanesOfCurrentBatch.clear();
     boolean kept = Capabilities.lossFacts(subscription).deliversInTurns();
     if (!kept) {
-      claims.lanes().forEach(this::forget);
+      claims.claimedLanes().forEach(this::forgetLane);
     }
     return kept;
   }
 
   /** A message of the batch arrived. */
-  public void arrived(int lane, List<Delivery> batch, List<InFlightMessage> completed, long now) {
-    if (begun.add(lane)) {
-      take(lane, batch, completed, now);
+  public void onMessageArrived(
+      int lane, List<Delivery> batch, List<InFlightMessage> completed, long now) {
+    if (lanesOfCurrentBatch.add(lane)) {
+      takeOverLane(lane, batch, completed, now);
     }
   }
 
@@ -67,40 +71,48 @@ public final class RotatingLanes {
    *
    * @param completed what was processed and is not saved
    */
-  private void take(int lane, List<Delivery> batch, List<InFlightMessage> completed, long now) {
-    claims.changed(detector.takeChanged());
-    Claim before = claims.of(lane);
-    boolean saved = before != null && !visited.remove(lane) && claims.save(Integer.valueOf(lane));
-    boolean inPart = claims.hasHistory(lane);
-    Claim claim = inPart ? claims.takePart(lane, stamps(lane, batch)) : claims.take(lane);
+  private void takeOverLane(
+      int lane, List<Delivery> batch, List<InFlightMessage> completed, long now) {
+    claims.addUnsavedStates(detector.takeChangedStates());
+    Claim before = claims.claimOf(lane);
+    boolean saved =
+        before != null
+            && !temporarilyClaimedLanes.remove(lane)
+            && claims.save(Integer.valueOf(lane));
+    boolean inPart = claims.hasManyChains(lane);
+    Claim claim =
+        inPart
+            ? claims.claimLanePartially(lane, stampsOfLane(lane, batch))
+            : claims.claimLane(lane);
     if (saved && before != null && claim.number() == before.number() + 1) {
       return; // no other member had the lane in between
     }
-    restore(claim, inPart, completed, now);
-    for (InFlightMessage inFlight = held.lane(lane).oldest();
+    restoreDetectorState(claim, inPart, completed, now);
+    for (InFlightMessage inFlight = heldMessages.getOrCreateLane(lane).oldest();
         inFlight != null;
-        inFlight = inFlight.next) {
-      arrivedBefore(inFlight, now);
+        inFlight = inFlight.nextInLane) {
+      replayArrival(inFlight, now);
     }
   }
 
-  private static Stream<Stamp> stamps(int lane, List<Delivery> batch) {
+  private static Stream<Stamp> stampsOfLane(int lane, List<Delivery> batch) {
     return batch.stream()
         .filter(delivery -> delivery.lane() == lane)
         .flatMap(delivery -> delivery.asReceived().stamp().stream());
   }
 
-  private void restore(Claim claim, boolean inPart, List<InFlightMessage> completed, long now) {
+  private void restoreDetectorState(
+      Claim claim, boolean inPart, List<InFlightMessage> completed, long now) {
     int lane = claim.lane().lane();
-    detector.forget(Set.of(lane));
-    detector.restoreInTurn(lane, claim.chains(), now);
+    detector.forgetLanes(Set.of(lane));
+    detector.restoreRotatingLane(lane, claim.chains(), now);
     if (inPart) {
-      detector.restoredInPart(lane);
+      detector.markPartlyRestored(lane);
     }
     for (InFlightMessage inFlight : completed) {
       if (inFlight.lane.lane == lane) {
-        detector.arrivedEarlier(lane, inFlight.message, now);
-        detector.completed(lane, inFlight.message, inFlight.isSetAside());
+        detector.addEarlierArrival(lane, inFlight.message, now);
+        detector.markCompleted(lane, inFlight.message, inFlight.isDeadLetteredOrShed());
       }
     }
   }
@@ -110,53 +122,56 @@ public final class RotatingLanes {
    * No new gaps are reported meanwhile: messages that did not arrive here may be in process there.
    * The owner takes the lane back in the same way.
    */
-  private void visit(int lane, List<InFlightMessage> completed, long now) {
-    boolean inPart = claims.hasHistory(lane);
-    Claim claim = inPart ? claims.takePart(lane, Stream.empty()) : claims.take(lane);
-    restore(claim, inPart, completed, now);
-    visited.add(lane);
+  private void claimTemporarily(int lane, List<InFlightMessage> completed, long now) {
+    boolean inPart = claims.hasManyChains(lane);
+    Claim claim = inPart ? claims.claimLanePartially(lane, Stream.empty()) : claims.claimLane(lane);
+    restoreDetectorState(claim, inPart, completed, now);
+    temporarilyClaimedLanes.add(lane);
   }
 
-  private void arrivedBefore(InFlightMessage inFlight, long now) {
+  private void replayArrival(InFlightMessage inFlight, long now) {
     if (inFlight.isControlRecord()) {
       Watermark.in(inFlight.message)
-          .ifPresent(mark -> detector.marked(inFlight.lane.lane, mark, true, now));
+          .ifPresent(mark -> detector.onWatermarkArrived(inFlight.lane.lane, mark, true, now));
     } else {
-      detector.arrived(inFlight.lane.lane, inFlight.message, true, now);
+      detector.onMessageArrived(inFlight.lane.lane, inFlight.message, true, now);
     }
   }
 
   /** A message was processed; its lane may have moved on. */
-  public void completes(InFlightMessage inFlight, List<InFlightMessage> completed, long now) {
+  public void onMessageProcessed(
+      InFlightMessage inFlight, List<InFlightMessage> completed, long now) {
     int lane = inFlight.lane.lane;
-    if (claims.of(lane) == null) {
-      visit(lane, completed, now);
+    if (claims.claimOf(lane) == null) {
+      claimTemporarily(lane, completed, now);
     }
-    if (visited.contains(lane)) {
-      detector.arrivedEarlier(lane, inFlight.message, now);
+    if (temporarilyClaimedLanes.contains(lane)) {
+      detector.addEarlierArrival(lane, inFlight.message, now);
     }
   }
 
   /** A dismissal needs the saved state of a lane, also if another member owns it. */
-  void wanted(int lane, List<InFlightMessage> completed, long now) {
-    if (claims.of(lane) == null || !claims.isCurrent(lane)) {
-      visit(lane, completed, now);
+  void claimForDismissal(int lane, List<InFlightMessage> completed, long now) {
+    if (claims.claimOf(lane) == null || !claims.isClaimCurrent(lane)) {
+      claimTemporarily(lane, completed, now);
     }
   }
 
   /** Whether this member still has the lane; if not, gaps are reported by its owner. */
-  public boolean isOurs(int lane, List<InFlightMessage> completed, long now) {
-    boolean ours = claims.isCurrent(lane);
+  public boolean verifyOwnership(int lane, List<InFlightMessage> completed, long now) {
+    boolean ours = claims.isClaimCurrent(lane);
     if (!ours) {
-      over(lane, completed, now);
+      endTurn(lane, completed, now);
     }
     return ours;
   }
 
   /** Other members have claimed lanes that were to be saved. */
-  public void refused(List<InFlightMessage> completed, long now) {
-    for (Integer lane = claims.refused(); lane != null; lane = claims.refused()) {
-      over(lane, completed, now);
+  public void onSavesRefused(List<InFlightMessage> completed, long now) {
+    for (Integer lane = claims.anyLaneClaimedByOthers();
+        lane != null;
+        lane = claims.anyLaneClaimedByOthers()) {
+      endTurn(lane, completed, now);
     }
   }
 
@@ -164,25 +179,25 @@ public final class RotatingLanes {
    * Ends this member's turn with a lane. What it has processed is still saved: that holds for every
    * owner, and the subscription knows whether a message can still be acknowledged.
    */
-  private void over(int lane, List<InFlightMessage> completed, long now) {
+  private void endTurn(int lane, List<InFlightMessage> completed, long now) {
     if (completed.stream().anyMatch(inFlight -> inFlight.lane.lane == lane)) {
-      visit(lane, completed, now);
+      claimTemporarily(lane, completed, now);
     } else {
-      forget(lane);
+      forgetLane(lane);
     }
   }
 
   /** Everything is saved: releases lanes that were claimed only for that. */
-  public void saved() {
-    if (!visited.isEmpty()) {
-      List.copyOf(visited).forEach(this::forget);
+  public void releaseTemporaryClaims() {
+    if (!temporarilyClaimedLanes.isEmpty()) {
+      List.copyOf(temporarilyClaimedLanes).forEach(this::forgetLane);
     }
   }
 
-  private void forget(int lane) {
+  private void forgetLane(int lane) {
     Set<Integer> one = Set.of(lane);
-    visited.remove(lane);
-    detector.forget(one);
-    claims.forget(one);
+    temporarilyClaimedLanes.remove(lane);
+    detector.forgetLanes(one);
+    claims.forgetLanes(one);
   }
 }

@@ -23,46 +23,46 @@ import org.slf4j.LoggerFactory;
 public final class WatermarkLog {
   private static final Logger log = LoggerFactory.getLogger(WatermarkLog.class);
 
-  private final SentLog to;
+  private final SentLog sentLog;
   private final Executor threads;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * The newest mark of each chain that is still to be written; guarded by this, as is {@code
    * writing}.
    */
-  private final Map<SentChain, SentMark> unsaved = new HashMap<>();
+  private final Map<SentChain, SentMark> unsavedMarks = new HashMap<>();
 
   private boolean writing;
 
-  public WatermarkLog(SentLog to, Executor threads) {
-    this.to = to;
+  public WatermarkLog(SentLog sentLog, Executor threads) {
+    this.sentLog = sentLog;
     this.threads = threads;
   }
 
-  public void arrived(String topic, Watermark mark) {
+  public void onWatermarkArrived(String topic, Watermark mark) {
     SentChain chain = new SentChain(topic, mark.lane().lane(), mark.source(), mark.epoch());
     Instant at = Instant.ofEpochMilli(mark.at());
     synchronized (this) {
-      unsaved.put(chain, new SentMark(chain, mark.lane().promised(), at));
+      unsavedMarks.put(chain, new SentMark(chain, mark.lane().promised(), at));
       if (writing) {
         return;
       }
       writing = true;
     }
-    threads.execute(this::write);
+    threads.execute(this::writeUnsavedMarks);
   }
 
-  private void write() {
-    for (List<SentMark> marks = take(); !marks.isEmpty(); marks = take()) {
+  private void writeUnsavedMarks() {
+    for (List<SentMark> marks = takeUnsavedMarks(); !marks.isEmpty(); marks = takeUnsavedMarks()) {
       try {
-        to.add(marks);
+        sentLog.add(marks);
       } catch (RuntimeException failure) {
-        if (warnings.allows("log")) {
+        if (warningThrottle.allows("log")) {
           log.warn(
               "The log of what {} sent to {} cannot be written; the next watermark repeats the"
                   + " value. Messages are not affected. Logged at most once a minute",
-              UserText.escaped(marks.get(0).chain().source()),
+              UserText.escape(marks.get(0).chain().source()),
               marks.get(0).chain().topic(),
               failure);
         }
@@ -70,9 +70,9 @@ public final class WatermarkLog {
     }
   }
 
-  private synchronized List<SentMark> take() {
-    List<SentMark> taken = new ArrayList<>(unsaved.values());
-    unsaved.clear();
+  private synchronized List<SentMark> takeUnsavedMarks() {
+    List<SentMark> taken = new ArrayList<>(unsavedMarks.values());
+    unsavedMarks.clear();
     writing = !taken.isEmpty();
     return taken;
   }

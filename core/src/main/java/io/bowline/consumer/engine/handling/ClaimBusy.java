@@ -8,18 +8,19 @@ public final class ClaimBusy extends Deferral {
   private static final long serialVersionUID = 1;
 
   /** The shortest wait before the next attempt: 10 ms. */
-  private static final Duration SHORTEST = Duration.ofMillis(10);
+  private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(10);
 
-  private final Duration left;
+  private final Duration remainingLease;
 
-  public ClaimBusy(Duration left) {
-    super("Another member has claimed the message, for another " + left, null);
-    this.left = left;
+  public ClaimBusy(Duration remainingLease) {
+    super("Another member has claimed the message, for another " + remainingLease, null);
+    this.remainingLease = remainingLease;
   }
 
   /** Shortens a delay to the time for which the other claim still lasts. */
-  public Duration atMost(Duration delay) {
-    Duration until = left.compareTo(SHORTEST) < 0 ? SHORTEST : left;
+  public Duration capToRemainingLease(Duration delay) {
+    Duration until =
+        remainingLease.compareTo(MIN_RETRY_DELAY) < 0 ? MIN_RETRY_DELAY : remainingLease;
     return until.compareTo(delay) < 0 ? until : delay;
   }
 }

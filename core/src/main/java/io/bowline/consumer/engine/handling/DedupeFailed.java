@@ -10,12 +10,12 @@ public final class DedupeFailed extends Deferral {
   }
 
   /** The message could not be claimed, so its handler was not called. */
-  public static DedupeFailed toClaim(Throwable cause) {
+  public static DedupeFailed claimFailure(Throwable cause) {
     return new DedupeFailed("The dedupe store did not claim the message", cause);
   }
 
   /** The message was processed, but that is not recorded, so it is not acknowledged. */
-  public static DedupeFailed toRecord(Throwable cause) {
+  public static DedupeFailed recordFailure(Throwable cause) {
     return new DedupeFailed(
         "The message was processed, but the dedupe store did not record that", cause);
   }

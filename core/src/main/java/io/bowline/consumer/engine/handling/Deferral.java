@@ -28,7 +28,7 @@ public abstract class Deferral extends RuntimeException {
   }
 
   /** Whether a store or the handler deferred the message. */
-  public static boolean isAny(Throwable failure) {
+  public static boolean isDeferral(Throwable failure) {
     return failure instanceof Deferral || isPostponed(failure);
   }
 }

@@ -7,11 +7,11 @@ import io.bowline.consumer.engine.held.KeyQueue;
 /** A feature that takes some messages away before they reach the handler. Thread-safe. */
 public interface Diversion {
   /** Whether the message must not go to the handler now. It may be asked several times. */
-  boolean wants(InFlightMessage message);
+  boolean shouldDivert(InFlightMessage message);
 
   /**
    * Takes over a queue whose first message is to be diverted; the queue no longer belongs to the
    * caller.
    */
-  void take(KeyQueue queue, InFlightMessage front);
+  void divert(KeyQueue queue, InFlightMessage front);
 }

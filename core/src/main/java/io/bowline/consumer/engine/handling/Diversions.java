@@ -8,17 +8,17 @@ import org.jspecify.annotations.Nullable;
 
 /** The diversions that a consumer has, in the order in which they are asked. Thread-safe. */
 public final class Diversions {
-  private final Diversion[] all;
+  private final Diversion[] diversions;
 
   public Diversions(List<Diversion> all) {
-    this.all = all.toArray(Diversion[]::new);
+    this.diversions = all.toArray(Diversion[]::new);
   }
 
   /** Offers the queue to each diversion, and returns whether one has taken it over. */
-  public boolean take(KeyQueue queue, InFlightMessage front) {
-    Diversion taker = wanting(front);
+  public boolean tryDivert(KeyQueue queue, InFlightMessage front) {
+    Diversion taker = findDiversionFor(front);
     if (taker != null) {
-      taker.take(queue, front);
+      taker.divert(queue, front);
     }
     return taker != null;
   }
@@ -27,13 +27,13 @@ public final class Diversions {
    * Whether the message must not join a call. Diversions know nothing of a revoked lane, so its
    * messages are kept out too.
    */
-  public boolean keepOut(InFlightMessage message) {
-    return wanting(message) != null || !message.lane.isOpen();
+  public boolean mustStayOutOfBatch(InFlightMessage message) {
+    return findDiversionFor(message) != null || !message.lane.isOpen();
   }
 
-  private @Nullable Diversion wanting(InFlightMessage message) {
-    for (Diversion diversion : all) {
-      if (diversion.wants(message)) {
+  private @Nullable Diversion findDiversionFor(InFlightMessage message) {
+    for (Diversion diversion : diversions) {
+      if (diversion.shouldDivert(message)) {
         return diversion;
       }
     }

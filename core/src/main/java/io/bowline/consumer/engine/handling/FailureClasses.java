@@ -19,12 +19,13 @@ public final class FailureClasses {
   public static final FailureClasses DEFAULT =
       new FailureClasses(Map.of(Unprocessable.class, true, Undecodable.class, true), null);
 
-  private final Map<Class<?>, Boolean> fatal;
-  private final @Nullable Predicate<Throwable> rejected;
+  private final Map<Class<?>, Boolean> isFatalByClass;
+  private final @Nullable Predicate<Throwable> rejectionPredicate;
 
-  private FailureClasses(Map<Class<?>, Boolean> fatal, @Nullable Predicate<Throwable> rejected) {
-    this.rejected = rejected;
-    this.fatal = fatal;
+  private FailureClasses(
+      Map<Class<?>, Boolean> isFatalByClass, @Nullable Predicate<Throwable> rejectionPredicate) {
+    this.rejectionPredicate = rejectionPredicate;
+    this.isFatalByClass = isFatalByClass;
   }
 
   /**
@@ -32,11 +33,11 @@ public final class FailureClasses {
    *
    * @throws IllegalArgumentException if none is named, or one was named as the opposite
    */
-  public FailureClasses with(boolean isFatal, List<Class<? extends Throwable>> types) {
+  public FailureClasses withClasses(boolean isFatal, List<Class<? extends Throwable>> types) {
     if (types.isEmpty()) {
       throw new IllegalArgumentException("At least one class of failures is to be named");
     }
-    Map<Class<?>, Boolean> all = new HashMap<>(fatal);
+    Map<Class<?>, Boolean> all = new HashMap<>(isFatalByClass);
     for (Class<? extends Throwable> type : types) {
       Boolean before = all.put(type, isFatal);
       if (before != null && before != isFatal) {
@@ -44,7 +45,7 @@ public final class FailureClasses {
             type.getName() + " cannot be both fatal and retryable: name it once");
       }
     }
-    return new FailureClasses(Collections.unmodifiableMap(all), rejected);
+    return new FailureClasses(Collections.unmodifiableMap(all), rejectionPredicate);
   }
 
   /** Whether a retry cannot help. */
@@ -55,7 +56,7 @@ public final class FailureClasses {
   /** The named class that makes a failure fatal; null if it is retried. */
   public @Nullable Class<?> fatalClassOf(Throwable failure) {
     for (Class<?> type = failure.getClass(); type != null; type = type.getSuperclass()) {
-      Boolean said = fatal.get(type);
+      Boolean said = isFatalByClass.get(type);
       if (said != null) {
         return said ? type : null;
       }
@@ -64,15 +65,15 @@ public final class FailureClasses {
   }
 
   /** A copy in which these failures may end in the dead-letter route of a queue. */
-  public FailureClasses rejecting(Predicate<Throwable> failures) {
-    return new FailureClasses(fatal, failures);
+  public FailureClasses withRejectionPredicate(Predicate<Throwable> failures) {
+    return new FailureClasses(isFatalByClass, failures);
   }
 
   public boolean isRejected(Throwable failure) {
-    return rejected != null && rejected.test(failure);
+    return rejectionPredicate != null && rejectionPredicate.test(failure);
   }
 
-  public boolean rejectsSome() {
-    return rejected != null;
+  public boolean hasRejectionPredicate() {
+    return rejectionPredicate != null;
   }
 }

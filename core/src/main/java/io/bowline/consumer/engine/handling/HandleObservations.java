@@ -25,38 +25,41 @@ import org.jspecify.annotations.Nullable;
  * whose headers the message carries. Thread-safe.
  */
 public final class HandleObservations {
-  private static final HandleConvention PROCESSING = new HandleConvention(Step.PROCESS);
-  private static final HandleConvention DEAD_LETTERS = new HandleConvention(Step.DEAD_LETTER);
+  private static final HandleConvention PROCESS_CONVENTION = new HandleConvention(Step.PROCESS);
+  private static final HandleConvention DEAD_LETTER_CONVENTION =
+      new HandleConvention(Step.DEAD_LETTER);
 
   private final @Nullable ObservationRegistry registry;
   private final Receiver receiver;
 
   public HandleObservations(Telemetry telemetry, Receiver receiver) {
-    this.registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
+    this.registry = telemetry.observations().orElse(Watched.FALLBACK_REGISTRY);
     this.receiver = receiver;
   }
 
   /** The handler with an observation for each call; unchanged without a registry. */
-  public Handler around(Handler handler) {
+  public Handler wrapHandler(Handler handler) {
     BatchHandler ofOne = messages -> handler.handle(messages.get(0));
-    return registry == null ? handler : message -> handleAll(registry, ofOne, List.of(message));
+    return registry == null
+        ? handler
+        : message -> observeBlockingCall(registry, ofOne, List.of(message));
   }
 
   /** The handler with an observation for each call, until its stage ends. */
-  public AsyncHandler aroundAsync(AsyncHandler handler) {
-    return registry == null ? handler : message -> begin(registry, handler, message);
+  public AsyncHandler wrapAsyncHandler(AsyncHandler handler) {
+    return registry == null ? handler : message -> observeAsyncCall(registry, handler, message);
   }
 
-  private CompletionStage<?> begin(ObservationRegistry to, AsyncHandler handler, Received message)
-      throws Exception {
-    Watched watched = begin(to, message, Step.PROCESS);
+  private CompletionStage<?> observeAsyncCall(
+      ObservationRegistry to, AsyncHandler handler, Received message) throws Exception {
+    Watched watched = startObservation(to, message, Step.PROCESS);
     if (watched == null) {
       return handler.handle(message);
     }
     CompletionStage<?> stage;
-    Watched.Scope scope = watched.open();
+    Watched.Scope scope = watched.openScope();
     try {
-      stage = HandlerCall.required(handler.handle(message), message);
+      stage = HandlerCall.requireStage(handler.handle(message), message);
     } catch (Throwable failure) {
       watched.stop(failure);
       throw failure;
@@ -70,21 +73,23 @@ public final class HandleObservations {
    * The handler with an observation for each message of a batch, all of them as long as the call.
    * The call runs in the scope of the first, since it can have only one parent.
    */
-  public BatchHandler aroundBatches(BatchHandler handler) {
-    return registry == null ? handler : messages -> handleAll(registry, handler, messages);
+  public BatchHandler wrapBatchHandler(BatchHandler handler) {
+    return registry == null
+        ? handler
+        : messages -> observeBlockingCall(registry, handler, messages);
   }
 
-  private void handleAll(ObservationRegistry to, BatchHandler handler, List<Received> messages)
-      throws Exception {
+  private void observeBlockingCall(
+      ObservationRegistry to, BatchHandler handler, List<Received> messages) throws Exception {
     List<Watched> watched = new ArrayList<>(messages.size());
     for (Received message : messages) {
-      Watched one = begin(to, message, Step.PROCESS);
+      Watched one = startObservation(to, message, Step.PROCESS);
       if (one != null) {
         watched.add(one);
       }
     }
     Throwable thrown = null;
-    Watched.Scope scope = watched.isEmpty() ? () -> {} : watched.get(0).open();
+    Watched.Scope scope = watched.isEmpty() ? () -> {} : watched.get(0).openScope();
     try {
       handler.handle(messages);
     } catch (Throwable failure) {
@@ -100,18 +105,19 @@ public final class HandleObservations {
 
   /** Starts the observation of an attempt, which the caller must stop; null if there is none. */
   @Nullable Watched beginProcessing(Received message) {
-    return registry == null ? null : begin(registry, message, Step.PROCESS);
+    return registry == null ? null : startObservation(registry, message, Step.PROCESS);
   }
 
   /** Observes the sending of a dead letter, so that its trace leads back to the message. */
-  public CompletableFuture<Receipt> deadLetter(
+  public CompletableFuture<Receipt> observeDeadLetterSend(
       Received message, Supplier<CompletableFuture<Receipt>> sending) {
-    Watched watched = registry == null ? null : begin(registry, message, Step.DEAD_LETTER);
+    Watched watched =
+        registry == null ? null : startObservation(registry, message, Step.DEAD_LETTER);
     if (watched == null) {
       return sending.get();
     }
     CompletableFuture<Receipt> sent;
-    Watched.Scope scope = watched.open();
+    Watched.Scope scope = watched.openScope();
     try {
       sent = sending.get();
     } catch (RuntimeException | Error broken) {
@@ -122,12 +128,12 @@ public final class HandleObservations {
     return sent.whenComplete((receipt, failure) -> watched.stop(failure));
   }
 
-  private @Nullable Watched begin(ObservationRegistry to, Received message, Step step) {
+  private @Nullable Watched startObservation(ObservationRegistry to, Received message, Step step) {
     return Watched.start(
         () ->
             Observation.createNotStarted(
                 null,
-                step == Step.PROCESS ? PROCESSING : DEAD_LETTERS,
+                step == Step.PROCESS ? PROCESS_CONVENTION : DEAD_LETTER_CONVENTION,
                 () -> new HandleContext(receiver, message, step),
                 to));
   }

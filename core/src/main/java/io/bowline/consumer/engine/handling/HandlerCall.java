@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A user's handler of any kind, as the engine calls it. Thread-safe. */
 public final class HandlerCall {
-  private final Way way;
+  private final Way invoker;
   private final Kind kind;
-  private final int most;
+  private final int maxBatchSize;
   private final Grouping grouping;
 
   /** Whether a call ends when the handler returns, or later. */
@@ -36,44 +36,44 @@ public final class HandlerCall {
 
   @FunctionalInterface
   interface Way {
-    @Nullable CompletionStage<?> call(Call call) throws Exception;
+    @Nullable CompletionStage<?> invokeHandler(Call call) throws Exception;
   }
 
-  private HandlerCall(Way way, Kind kind, int most) {
-    this(way, kind, most, Grouping.ONE_KEY);
+  private HandlerCall(Way invoker, Kind kind, int maxBatchSize) {
+    this(invoker, kind, maxBatchSize, Grouping.ONE_KEY);
   }
 
-  private HandlerCall(Way way, Kind kind, int most, Grouping grouping) {
+  private HandlerCall(Way invoker, Kind kind, int maxBatchSize, Grouping grouping) {
     this.grouping = grouping;
-    this.way = way;
+    this.invoker = invoker;
     this.kind = kind;
-    this.most = most;
+    this.maxBatchSize = maxBatchSize;
   }
 
-  public static HandlerCall blocking(Handler handler) {
+  public static HandlerCall ofBlockingHandler(Handler handler) {
     return new HandlerCall(
         call -> {
-          handler.handle(call.first.attempt());
+          handler.handle(call.firstMessage.atNextAttempt());
           return null;
         },
         Kind.BLOCKING,
         1);
   }
 
-  public static HandlerCall stages(AsyncHandler handler) {
+  public static HandlerCall ofAsyncHandler(AsyncHandler handler) {
     return new HandlerCall(
         call -> {
-          Received message = call.first.attempt();
-          return required(handler.handle(message), message);
+          Received message = call.firstMessage.atNextAttempt();
+          return requireStage(handler.handle(message), message);
         },
         Kind.ASYNC,
         1);
   }
 
-  public static HandlerCall batches(int most, BatchHandler handler) {
+  public static HandlerCall ofBatchHandler(int most, BatchHandler handler) {
     return new HandlerCall(
         call -> {
-          handler.handle(call.attempts());
+          handler.handle(call.messagesForHandler());
           return null;
         },
         Kind.BLOCKING,
@@ -82,7 +82,7 @@ public final class HandlerCall {
 
   /** Returns a copy whose batches may have messages of several keys. */
   public HandlerCall acrossKeys() {
-    return new HandlerCall(way, kind, most, Grouping.ACROSS_KEYS);
+    return new HandlerCall(invoker, kind, maxBatchSize, Grouping.ACROSS_KEYS);
   }
 
   /** A blocking call of batches across keys, whose messages share a transaction. */
@@ -94,17 +94,17 @@ public final class HandlerCall {
    * Returns a copy during whose calls the user's code can reach these checks as the {@link
    * CurrentCall}.
    */
-  public HandlerCall checkedBy(Function<Call, CurrentCall.Checks> checks) {
+  public HandlerCall withChecks(Function<Call, CurrentCall.Checks> checks) {
     Way checked =
         call -> {
           CurrentCall.set(checks.apply(call));
           try {
-            return way.call(call);
+            return invoker.invokeHandler(call);
           } finally {
             CurrentCall.set(null);
           }
         };
-    return new HandlerCall(checked, kind, most, grouping);
+    return new HandlerCall(checked, kind, maxBatchSize, grouping);
   }
 
   public boolean isAcrossKeys() {
@@ -116,7 +116,7 @@ public final class HandlerCall {
   }
 
   /** Checks that the handler returned a stage. */
-  static CompletionStage<?> required(@Nullable CompletionStage<?> stage, Received message) {
+  static CompletionStage<?> requireStage(@Nullable CompletionStage<?> stage, Received message) {
     if (stage == null) {
       throw new IllegalStateException(
           "The handler returned null instead of a stage, so that nothing says when it is done: "
@@ -130,12 +130,12 @@ public final class HandlerCall {
   }
 
   /** The most messages of one call. */
-  public int most() {
-    return most;
+  public int maxBatchSize() {
+    return maxBatchSize;
   }
 
   /** Calls the handler; returns the stage that ends the call, or null if it has ended. */
-  public @Nullable CompletionStage<?> call(Call call) throws Exception {
-    return way.call(call);
+  public @Nullable CompletionStage<?> invokeHandler(Call call) throws Exception {
+    return invoker.invokeHandler(call);
   }
 }

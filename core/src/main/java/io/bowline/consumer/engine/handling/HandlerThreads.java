@@ -26,35 +26,39 @@ public final class HandlerThreads {
   private static final Logger log = LoggerFactory.getLogger(HandlerThreads.class);
 
   /** How long to wait for memory before a retry. */
-  private static final long MEMORY_WAIT = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MEMORY_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The instance to which the current thread belongs, if it is a handler thread. */
-  private static final ThreadLocal<HandlerThreads> OWNER = new ThreadLocal<>();
+  private static final ThreadLocal<HandlerThreads> CURRENT_THREAD_OWNER = new ThreadLocal<>();
 
   private final Machine machine;
   private final String name;
-  private final ThreadPoolExecutor handlers;
+  private final ThreadPoolExecutor handlerPool;
   private final TimerTasks timer;
-  private volatile @Nullable ScheduledExecutorService leases;
+  private volatile @Nullable ScheduledExecutorService leaseTimer;
   private final AtomicInteger waitingTasks = new AtomicInteger();
 
   /**
    * Creates the pool of one consumer.
    *
-   * @param kind creates the threads for handlers
+   * @param threadFactory creates the threads for handlers
    */
-  public HandlerThreads(Machine machine, String name, int concurrency, ThreadFactory kind) {
+  public HandlerThreads(
+      Machine machine, String name, int concurrency, ThreadFactory threadFactory) {
     this.machine = machine;
     this.name = name;
-    handlers =
+    handlerPool =
         machine.pool(
             concurrency,
-            task -> named(kind.newThread(() -> own(task)), "bowline-handler-" + name),
+            task ->
+                configureDaemonThread(
+                    threadFactory.newThread(() -> runAsHandlerThread(task)),
+                    "bowline-handler-" + name),
             new ThreadPoolExecutor.DiscardPolicy());
     timer = new TimerTasks(machine);
   }
 
-  private static Thread named(Thread thread, String name) {
+  private static Thread configureDaemonThread(Thread thread, String name) {
     thread.setName(name);
     thread.setDaemon(true);
     thread.setUncaughtExceptionHandler(
@@ -62,8 +66,8 @@ public final class HandlerThreads {
     return thread;
   }
 
-  private void own(Runnable task) {
-    OWNER.set(this);
+  private void runAsHandlerThread(Runnable task) {
+    CURRENT_THREAD_OWNER.set(this);
     TracingAgent.suppressed(task).run(); // each call's observation ends the suppression
   }
 
@@ -79,16 +83,16 @@ public final class HandlerThreads {
   }
 
   /** Whether a task of {@link #execute} waits for a thread. */
-  public boolean anyTaskWaits() {
+  public boolean hasWaitingTask() {
     return waitingTasks.get() > 0;
   }
 
-  /** As {@link #execute}, for a long task that ends as soon as {@link #anyTaskWaits}. */
+  /** As {@link #execute}, for a long task that ends as soon as {@link #hasWaitingTask}. */
   public void executeYielding(Runnable task) {
     boolean taken = false;
     while (!taken) {
       try {
-        handlers.execute(task);
+        handlerPool.execute(task);
         taken = true;
       } catch (OutOfMemoryError scarce) {
         taken = !waitForMemory();
@@ -97,10 +101,10 @@ public final class HandlerThreads {
   }
 
   /** Runs user code on one more thread, and waits at most this long until all latches are open. */
-  public void runApart(Runnable task, List<CountDownLatch> until, Duration longest) {
+  public void runOnExtraThread(Runnable task, List<CountDownLatch> until, Duration longest) {
     SteadyClock clock = machine.clock();
     long end = clock.nanos() + longest.toNanos();
-    machine.start(() -> own(task), "bowline-handler-" + name);
+    machine.start(() -> runAsHandlerThread(task), "bowline-handler-" + name);
     try {
       for (CountDownLatch latch : until) {
         machine.await(latch, Duration.ofNanos(Math.max(0, end - clock.nanos())));
@@ -111,52 +115,53 @@ public final class HandlerThreads {
   }
 
   /** Runs a task on a handler thread after a delay. */
-  public void after(Duration delay, Runnable task) {
-    timer.after(SteadyClock.nanos(delay), () -> execute(task));
+  public void runAfter(Duration delay, Runnable task) {
+    timer.runAfter(SteadyClock.nanos(delay), () -> execute(task));
   }
 
   /**
    * Runs a short task at intervals on the timer that all consumers share, independently of
    * handlers.
    */
-  public void every(Duration period, Runnable check) {
-    timer.every(period, check);
+  public void runPeriodically(Duration period, Runnable check) {
+    timer.runPeriodically(period, check);
   }
 
   /**
    * Runs a task at intervals on a separate thread, for tasks that wait for a store. Only one such
    * task may be registered.
    */
-  public void everyApart(Duration period, Runnable check) {
+  public void runPeriodicallyOnOwnThread(Duration period, Runnable check) {
     ScheduledExecutorService apart =
-        machine.timer(task -> named(new Thread(task), "bowline-lease-" + name), true);
-    leases = apart;
+        machine.timer(
+            task -> configureDaemonThread(new Thread(task), "bowline-lease-" + name), true);
+    leaseTimer = apart;
     var unused = Threads.repeat(apart, period, check);
   }
 
   /** Whether the calling thread runs user code of this consumer. */
-  public boolean isCurrent() {
-    return OWNER.get() == this;
+  public boolean ownsCurrentThread() {
+    return CURRENT_THREAD_OWNER.get() == this;
   }
 
   /** Waits a moment on the calling thread; false if these threads were stopped. */
   boolean waitForMemory() {
-    LockSupport.parkNanos(MEMORY_WAIT);
-    return !handlers.isShutdown();
+    LockSupport.parkNanos(MEMORY_WAIT_NANOS);
+    return !handlerPool.isShutdown();
   }
 
   /** Whether running handlers were interrupted. */
   public boolean isStopped() {
-    return handlers.isShutdown();
+    return handlerPool.isShutdown();
   }
 
   /** Starts nothing more and interrupts running handlers, but not calls to a store. */
   public void stop() {
-    ScheduledExecutorService apart = leases;
+    ScheduledExecutorService apart = leaseTimer;
     if (apart != null) {
       apart.shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted
     }
     timer.stop();
-    handlers.shutdownNow();
+    handlerPool.shutdownNow();
   }
 }

@@ -20,30 +20,31 @@ import org.jspecify.annotations.Nullable;
  */
 public record InterceptorChain(
     String group, List<HandlerInterceptor> interceptors, HandleObservations observations) {
-  public Handler around(Handler handler) {
-    return observations.around(
+  public Handler wrapHandler(Handler handler) {
+    return observations.wrapHandler(
         interceptors.isEmpty()
             ? handler
-            : message -> run(0, List.of(message), one -> handler.handle(message)));
+            : message -> runInterceptorsFrom(0, List.of(message), one -> handler.handle(message)));
   }
 
-  public BatchHandler aroundBatches(BatchHandler handler) {
-    return observations.aroundBatches(
-        interceptors.isEmpty() ? handler : messages -> run(0, messages, handler));
+  public BatchHandler wrapBatchHandler(BatchHandler handler) {
+    return observations.wrapBatchHandler(
+        interceptors.isEmpty() ? handler : messages -> runInterceptorsFrom(0, messages, handler));
   }
 
-  public AsyncHandler aroundAsync(AsyncHandler handler) {
-    return observations.aroundAsync(
-        interceptors.isEmpty() ? handler : message -> begin(handler, message));
+  public AsyncHandler wrapAsyncHandler(AsyncHandler handler) {
+    return observations.wrapAsyncHandler(
+        interceptors.isEmpty() ? handler : message -> interceptAsyncCall(handler, message));
   }
 
-  private CompletionStage<?> begin(AsyncHandler handler, Received message) throws Exception {
+  private CompletionStage<?> interceptAsyncCall(AsyncHandler handler, Received message)
+      throws Exception {
     List<CompletionStage<?>> begun = new ArrayList<>(1);
     try {
-      run(
+      runInterceptorsFrom(
           0,
           List.of(message),
-          one -> begun.add(HandlerCall.required(handler.handle(message), message)));
+          one -> begun.add(HandlerCall.requireStage(handler.handle(message), message)));
       return begun.get(0);
     } catch (Exception | Error failure) {
       if (begun.isEmpty()) {
@@ -57,12 +58,13 @@ public record InterceptorChain(
     }
   }
 
-  void run(int index, List<Received> messages, BatchHandler handler) throws Exception {
+  void runInterceptorsFrom(int index, List<Received> messages, BatchHandler handler)
+      throws Exception {
     if (index == interceptors.size()) {
       handler.handle(messages);
     } else {
-      new Link(group, messages, all -> run(index + 1, all, handler))
-          .passTo(interceptors.get(index));
+      new Link(group, messages, all -> runInterceptorsFrom(index + 1, all, handler))
+          .runInterceptor(interceptors.get(index));
     }
   }
 
@@ -70,31 +72,31 @@ public record InterceptorChain(
   private static final class Link implements HandlerInterceptor.Invocation {
     private final String group;
     private final List<Received> messages;
-    private final BatchHandler rest;
-    private final Thread thread = Thread.currentThread();
-    private boolean used;
+    private final BatchHandler restOfChain;
+    private final Thread interceptingThread = Thread.currentThread();
+    private boolean proceedUsedUp;
     private @Nullable Throwable failure;
 
-    Link(String group, List<Received> messages, BatchHandler rest) {
+    Link(String group, List<Received> messages, BatchHandler restOfChain) {
       this.group = group;
       this.messages = messages;
-      this.rest = rest;
+      this.restOfChain = restOfChain;
     }
 
-    void passTo(HandlerInterceptor interceptor) throws Exception {
+    void runInterceptor(HandlerInterceptor interceptor) throws Exception {
       try {
         interceptor.intercept(this);
-        if (!used) {
+        if (!proceedUsedUp) {
           throw new IllegalStateException(
               "Interceptor %s returned without calling proceed(), so the message was not handled. To skip a message, return from the handler"
                   .formatted(interceptor.getClass().getName()));
         }
       } catch (Exception thrown) {
-        if (!hidesDeferral(thrown)) {
+        if (!isWrappedDeferral(thrown)) {
           throw thrown;
         }
       } finally {
-        used = true;
+        proceedUsedUp = true;
       }
       if (failure instanceof Error error) {
         throw error;
@@ -108,7 +110,7 @@ public record InterceptorChain(
      * Whether the interceptor has only wrapped the handler's deferral. Many wrap every exception,
      * which must not turn a wait into a dead letter.
      */
-    private boolean hidesDeferral(Exception thrown) {
+    private boolean isWrappedDeferral(Exception thrown) {
       return failure != null
           && Deferral.isPostponed(failure)
           && failure.equals(thrown.getCause())
@@ -128,14 +130,14 @@ public record InterceptorChain(
 
     @Override
     public void proceed() throws Exception {
-      if (!Thread.currentThread().equals(thread) || used) {
+      if (!Thread.currentThread().equals(interceptingThread) || proceedUsedUp) {
         throw new IllegalStateException(
             "An interceptor may call proceed() only once, on its own thread, before it returns",
             failure);
       }
-      used = true;
+      proceedUsedUp = true;
       try {
-        rest.handle(messages);
+        restOfChain.handle(messages);
       } catch (Throwable thrown) {
         failure = thrown;
         throw thrown;

@@ -19,20 +19,20 @@ import org.slf4j.LoggerFactory;
  * The ways in which the current owner of a key's queue passes it on. No thread waits with a queue.
  * Thread-safe.
  */
-public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads threads) {
+public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThreads threads) {
   private static final Logger log = LoggerFactory.getLogger(QueueSteps.class);
 
   /** Creates the steps with an empty scheduler that suits this handler. */
   public static QueueSteps of(HandlerCall handler, int concurrency, HandlerThreads threads) {
     return new QueueSteps(
-        new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.most()),
+        new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.maxBatchSize()),
         new ReadyKeys(concurrency, handler.kind() == HandlerCall.Kind.ASYNC),
         threads);
   }
 
   /** Continues with the queue in its turn; it no longer belongs to the caller. */
   public void schedule(KeyQueue queue) {
-    ready.add(List.of(queue));
+    readyKeys.add(List.of(queue));
   }
 
   /**
@@ -44,17 +44,17 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
 
   /** Ends the work on the first message of the queue, and runs a step after a delay. */
   public void pause(KeyQueue queue, InFlightMessage front, Duration delay, Runnable then) {
-    front.end();
+    front.endWork();
     OptionalInt pause = scheduler.pause(queue);
     if (pause.isEmpty()) {
       schedule(queue);
       return;
     }
-    threads.after(
+    threads.runAfter(
         delay,
         () -> {
           if (scheduler.resume(queue, pause.getAsInt())) {
-            take(queue, then);
+            runStep(queue, then);
           }
         });
   }
@@ -67,12 +67,13 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
       KeyQueue queue, CompletableFuture<?> copy, Consumer<@Nullable Throwable> then) {
     var unused =
         copy.whenComplete(
-            (receipt, failure) -> threads.execute(() -> take(queue, () -> then.accept(failure))));
+            (receipt, failure) ->
+                threads.execute(() -> runStep(queue, () -> then.accept(failure))));
   }
 
   /** Passes on the queues that joined a call. It allocates nothing, so that none is left behind. */
-  public void releaseJoined(Call call) {
-    List<KeyQueue> joined = call.joined();
+  public void releaseJoinedQueues(Call call) {
+    List<KeyQueue> joined = call.joinedQueues();
     if (joined.isEmpty()) {
       return;
     }
@@ -82,7 +83,7 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
       InFlightMessage front = scheduler.front(queue);
       if (front != null && front.isDone()) {
         queue.clearFailure();
-        front = scheduler.next(queue);
+        front = scheduler.advanceToNextMessage(queue);
       }
       if (front != null) {
         joined.set(waiting++, queue);
@@ -91,22 +92,22 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
     while (joined.size() > waiting) {
       joined.remove(joined.size() - 1);
     }
-    ready.add(joined);
+    readyKeys.add(joined);
     joined.clear();
   }
 
   /** Drops the first message of the queue, whose lane is no longer assigned, and continues. */
-  public void drop(KeyQueue queue) {
-    scheduler.done(queue);
+  public void dropFront(KeyQueue queue) {
+    scheduler.removeFront(queue);
     schedule(queue);
   }
 
   /** Runs one step; if it throws, the queue continues at its front. */
-  public void take(KeyQueue queue, Runnable step) {
+  public void runStep(KeyQueue queue, Runnable step) {
     try {
       step.run();
     } catch (Throwable broken) {
-      if (restored(queue, broken)) {
+      if (recoverQueue(queue, broken)) {
         schedule(queue);
       }
     }
@@ -116,17 +117,17 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys ready, HandlerThreads
    * Makes the queue ready to run again after an internal failure; false if the consumer has
    * stopped.
    */
-  public boolean restored(KeyQueue queue, Throwable broken) {
-    InFlightMessage front = scheduler.restored(queue);
+  public boolean recoverQueue(KeyQueue queue, Throwable broken) {
+    InFlightMessage front = scheduler.resetAfterEngineFailure(queue);
     if (front != null) {
-      front.restored();
+      front.resetAfterEngineFailure();
     }
     boolean continues = threads.waitForMemory();
     SafeLogging.run(
         () ->
             log.error(
                 "The engine failed at {}, {}",
-                front == null ? "an idle key" : front.about(),
+                front == null ? "an idle key" : front.describeForLog(),
                 continues ? "which is tried again" : "and is closed",
                 broken));
     return continues;

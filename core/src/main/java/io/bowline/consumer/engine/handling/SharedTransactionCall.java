@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharedTransactionCall extends MessageScope {
   private final InterceptorChain chain;
-  private final IdentityHashMap<Received, Watched> observed = new IdentityHashMap<>();
-  private final Set<Received> handled = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final IdentityHashMap<Received, Watched> observationsByMessage = new IdentityHashMap<>();
+  private final Set<Received> handledMessages = Collections.newSetFromMap(new IdentityHashMap<>());
 
   private SharedTransactionCall(InterceptorChain chain) {
     this.chain = chain;
@@ -42,44 +42,44 @@ public final class SharedTransactionCall extends MessageScope {
     return HandlerCall.sharingTransactions(
         most,
         call -> {
-          new SharedTransactionCall(chain).handle(call, wanted, handler);
+          new SharedTransactionCall(chain).handleBatch(call, wanted, handler);
           return null;
         });
   }
 
-  private void handle(Call call, @Nullable Predicate<Received> wanted, BatchHandler handler)
+  private void handleBatch(Call call, @Nullable Predicate<Received> wanted, BatchHandler handler)
       throws Exception {
-    List<Received> messages = call.attempts();
+    List<Received> messages = call.messagesForHandler();
     Throwable thrown = null;
     try {
-      messages.forEach(this::observe);
+      messages.forEach(this::startObservation);
       MessageScope.set(this);
-      List<Received> passed = wanted == null ? messages : filter(messages, wanted);
+      List<Received> passed = wanted == null ? messages : filterMessages(messages, wanted);
       if (passed.isEmpty()) {
-        CurrentCall.skipped();
+        CurrentCall.markSkipped();
       } else {
         handler.handle(passed);
       }
-      call.skippedMessages = messages.size() - handled.size();
+      call.skippedMessages = messages.size() - handledMessages.size();
     } catch (Throwable failure) {
       thrown = failure;
       throw failure;
     } finally {
       MessageScope.set(null);
-      for (Watched one : observed.values()) {
+      for (Watched one : observationsByMessage.values()) {
         one.stop(thrown);
       }
     }
   }
 
-  private void observe(Received message) {
+  private void startObservation(Received message) {
     Watched watched = chain.observations().beginProcessing(message);
     if (watched != null) {
-      observed.put(message, watched);
+      observationsByMessage.put(message, watched);
     }
   }
 
-  private List<Received> filter(List<Received> messages, Predicate<Received> wanted)
+  private List<Received> filterMessages(List<Received> messages, Predicate<Received> wanted)
       throws Exception {
     List<Received> passed = new ArrayList<>();
     for (Received message : messages) {
@@ -96,15 +96,15 @@ public final class SharedTransactionCall extends MessageScope {
 
   @Override
   public void run(Received message, Work work) throws Exception {
-    handled.add(message);
+    handledMessages.add(message);
     runInScope(message, work);
   }
 
   private void runInScope(Received message, Work work) throws Exception {
-    Watched watched = observed.get(message);
-    Watched.Scope scope = watched == null ? () -> {} : watched.open();
+    Watched watched = observationsByMessage.get(message);
+    Watched.Scope scope = watched == null ? () -> {} : watched.openScope();
     try {
-      chain.run(0, List.of(message), one -> work.run());
+      chain.runInterceptorsFrom(0, List.of(message), one -> work.run());
     } finally {
       scope.close();
     }

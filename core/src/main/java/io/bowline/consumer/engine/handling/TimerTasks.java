@@ -13,66 +13,69 @@ import org.jspecify.annotations.Nullable;
 
 /** One consumer's tasks on the timer that all consumers share. They must not block. Thread-safe. */
 final class TimerTasks {
-  private static final ScheduledExecutorService SHARED =
-      Machine.REAL.timer(TimerTasks::thread, false);
+  private static final ScheduledExecutorService SHARED_TIMER =
+      Machine.REAL.timer(TimerTasks::newTimerThread, false);
 
   private final ScheduledExecutorService timer;
 
   /**
    * The context class loader with which tasks run, so that the threads that they start inherit it.
    */
-  private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+  private final @Nullable ClassLoader contextClassLoader =
+      Thread.currentThread().getContextClassLoader();
 
   /**
    * The tasks that are still to run, so that a stop can cancel them and release what they refer to.
    */
-  private final Map<Runnable, Future<?>> scheduled = new HashMap<>();
+  private final Map<Runnable, Future<?>> scheduledTasks = new HashMap<>();
 
   private boolean stopped;
 
   TimerTasks(Machine machine) {
-    this.timer = machine == Machine.REAL ? SHARED : machine.timer(TimerTasks::thread, false);
+    this.timer =
+        machine == Machine.REAL ? SHARED_TIMER : machine.timer(TimerTasks::newTimerThread, false);
   }
 
   /**
    * Creates the timer's thread. It outlives the consumer that starts it, so it inherits none of
    * that consumer's context.
    */
-  private static Thread thread(Runnable task) {
+  private static Thread newTimerThread(Runnable task) {
     Thread thread = new Thread(null, task, "bowline-timer", 0, false);
     thread.setContextClassLoader(TimerTasks.class.getClassLoader());
     thread.setDaemon(true);
     return thread;
   }
 
-  synchronized void after(long nanos, Runnable task) {
+  synchronized void runAfter(long nanos, Runnable task) {
     Runnable once =
         new Runnable() {
           @Override
           public void run() {
-            forget(this);
-            withLoader(task);
+            forgetTask(this);
+            runWithContextClassLoader(task);
           }
         };
     if (!stopped) {
-      scheduled.put(once, timer.schedule(once, nanos, TimeUnit.NANOSECONDS));
+      scheduledTasks.put(once, timer.schedule(once, nanos, TimeUnit.NANOSECONDS));
     }
   }
 
-  private synchronized void forget(Runnable task) {
-    scheduled.remove(task);
+  private synchronized void forgetTask(Runnable task) {
+    scheduledTasks.remove(task);
   }
 
-  synchronized void every(Duration period, Runnable task) {
+  synchronized void runPeriodically(Duration period, Runnable task) {
     if (!stopped) {
-      scheduled.put(task, Threads.repeat(timer, period, () -> withLoader(task)));
+      scheduledTasks.put(
+          task, Threads.repeat(timer, period, () -> runWithContextClassLoader(task)));
     }
   }
 
-  private void withLoader(Runnable task) {
+  private void runWithContextClassLoader(Runnable task) {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
-    thread.setContextClassLoader(loader);
+    thread.setContextClassLoader(contextClassLoader);
     try {
       task.run();
     } finally {
@@ -83,7 +86,7 @@ final class TimerTasks {
   /** Cancels all tasks, and ignores later ones. */
   synchronized void stop() {
     stopped = true;
-    scheduled.values().forEach(task -> task.cancel(false));
-    scheduled.clear();
+    scheduledTasks.values().forEach(task -> task.cancel(false));
+    scheduledTasks.clear();
   }
 }

@@ -14,14 +14,15 @@ import org.jspecify.annotations.Nullable;
  * occupies a platform thread.
  */
 public final class VirtualThreads {
-  private static final int FIRST = 21;
-  private static final int FIRST_WITHOUT_PINNING = 24;
+  private static final int FIRST_SUPPORTING_JDK = 21;
+  private static final int FIRST_JDK_WITHOUT_PINNING = 24;
 
   private VirtualThreads() {}
 
   /** A factory of virtual threads; empty if this JVM has none. */
-  public static Optional<ThreadFactory> kind() {
-    return Optional.ofNullable(Runtime.version().feature() < FIRST ? null : Found.KIND);
+  public static Optional<ThreadFactory> threadFactory() {
+    return Optional.ofNullable(
+        Runtime.version().feature() < FIRST_SUPPORTING_JDK ? null : Found.THREAD_FACTORY);
   }
 
   /**
@@ -29,8 +30,8 @@ public final class VirtualThreads {
    *
    * @throws IllegalStateException if this JVM has none
    */
-  public static void require() {
-    if (kind().isEmpty()) {
+  public static void requireAvailable() {
+    if (threadFactory().isEmpty()) {
       throw new IllegalStateException(
           "Virtual threads need JDK 21 or later, and this is "
               + Runtime.version()
@@ -39,12 +40,12 @@ public final class VirtualThreads {
   }
 
   /** Whether virtual threads are the better default on this JVM. */
-  public static boolean areSafe() {
-    return Runtime.version().feature() >= FIRST_WITHOUT_PINNING && Found.KIND != null;
+  public static boolean areAvailableWithoutPinning() {
+    return Runtime.version().feature() >= FIRST_JDK_WITHOUT_PINNING && Found.THREAD_FACTORY != null;
   }
 
   private static final class Found {
-    static final @Nullable ThreadFactory KIND = findFactory();
+    static final @Nullable ThreadFactory THREAD_FACTORY = findFactory();
 
     /** Calls {@code Thread.ofVirtual().factory()} by reflection; null if that fails. */
     private static @Nullable ThreadFactory findFactory() {

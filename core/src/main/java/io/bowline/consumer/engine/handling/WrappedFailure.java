@@ -9,13 +9,13 @@ import java.util.concurrent.ExecutionException;
 /** Finds the failure inside the wrappers of futures, reflection and proxies. */
 public final class WrappedFailure {
   /** How deep the causes of a failure are followed, since they may form a cycle. */
-  private static final int DEEPEST = 16;
+  private static final int MAX_CAUSE_DEPTH = 16;
 
   private WrappedFailure() {}
 
-  public static Throwable unwrapped(Throwable thrown) {
+  public static Throwable unwrap(Throwable thrown) {
     Throwable failure = thrown;
-    for (int depth = 0; depth < DEEPEST && isWrapper(failure); depth++) {
+    for (int depth = 0; depth < MAX_CAUSE_DEPTH && isWrapper(failure); depth++) {
       Throwable cause = failure.getCause();
       if (cause == null) {
         break;

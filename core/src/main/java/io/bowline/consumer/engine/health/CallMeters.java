@@ -10,56 +10,60 @@ import java.util.concurrent.TimeUnit;
 
 /** The metrics of handler calls. Thread-safe; allocates nothing. */
 public final class CallMeters {
-  private final boolean on;
-  private final Timer succeeded;
-  private final Timer failed;
-  private final Timer skipped;
-  private final Timer queue;
+  private final boolean enabled;
+  private final Timer succeededCalls;
+  private final Timer failedCalls;
+  private final Timer skippedCalls;
+  private final Timer queueWaitTimer;
   private final Counter retries;
 
   public CallMeters(MeterSet meters, Tags tags) {
-    on = meters.on();
+    enabled = meters.isEnabled();
     String calls = "Calls of the handler, from their beginning to their end";
-    succeeded = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "succeeded"));
-    failed = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "failed"));
-    skipped = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "skipped"));
+    succeededCalls =
+        meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "succeeded"));
+    failedCalls = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "failed"));
+    skippedCalls = meters.timer("bowline.consumer.calls", calls, tags.and("outcome", "skipped"));
     String waiting = "From a message's arrival to the first call of its handler";
-    queue = meters.timer("bowline.consumer.queue", waiting, tags);
+    queueWaitTimer = meters.timer("bowline.consumer.queue", waiting, tags);
     String repeated = "Calls of the handler for messages that it failed on before";
     retries = meters.counter("bowline.consumer.retries", repeated, tags);
   }
 
-  public void began(Call call) {
-    if (!on) {
+  public void onCallStarted(Call call) {
+    if (!enabled) {
       return;
     }
-    call.began = System.nanoTime();
-    if (call.first.attempts.failedCalls() > 0 || call.first.attempts.callLimit() > 0) {
+    call.startNanos = System.nanoTime();
+    if (call.firstMessage.attempts.failedCalls() > 0
+        || call.firstMessage.attempts.batchSizeLimit() > 0) {
       retries.increment();
     } else {
-      for (int i = 0; i < userCalls(call); i++) {
-        queue.record(call.began - call.messages().get(i).arrived, TimeUnit.NANOSECONDS);
+      for (int i = 0; i < countUserCodeCalls(call); i++) {
+        queueWaitTimer.record(
+            call.startNanos - call.messages().get(i).arrivalNanos, TimeUnit.NANOSECONDS);
       }
     }
   }
 
   /** In a shared transaction the user's code is called for each message. */
-  private static int userCalls(Call call) {
+  private static int countUserCodeCalls(Call call) {
     return call.sharesTransaction ? call.size() : 1;
   }
 
-  public void ended(Call call, boolean success) {
-    if (!on) {
+  public void onCallEnded(Call call, boolean success) {
+    if (!enabled) {
       return;
     }
-    long nanos = System.nanoTime() - call.began;
+    long nanos = System.nanoTime() - call.startNanos;
     if (!success) {
-      failed.record(nanos, TimeUnit.NANOSECONDS);
+      failedCalls.record(nanos, TimeUnit.NANOSECONDS);
       return;
     }
-    int calls = userCalls(call);
+    int calls = countUserCodeCalls(call);
     for (int i = 0; i < calls; i++) {
-      Timer outcome = call.skipped || i < call.skippedMessages ? skipped : succeeded;
+      Timer outcome =
+          call.handlerSkipped || i < call.skippedMessages ? skippedCalls : succeededCalls;
       outcome.record(nanos / calls, TimeUnit.NANOSECONDS);
     }
   }

@@ -8,16 +8,20 @@ import io.micrometer.core.instrument.Tags;
 /**
  * The metrics of messages that a dedupe store knew already. Thread-safe.
  *
- * @param done messages that were processed before
- * @param busy messages that another member is processing
- * @param doubtful messages that may have been processed twice
+ * @param alreadyProcessed messages that were processed before
+ * @param claimedByOthers messages that another member is processing
+ * @param possiblyProcessedTwice messages that may have been processed twice
  */
-public record ClaimMeters(Counter done, Counter busy, Counter doubtful) {
+public record ClaimMeters(
+    Counter alreadyProcessed, Counter claimedByOthers, Counter possiblyProcessedTwice) {
   public ClaimMeters(MeterSet meters, Tags tags) {
-    this(seen("done", meters, tags), seen("busy", meters, tags), seen("doubtful", meters, tags));
+    this(
+        duplicateCounter("done", meters, tags),
+        duplicateCounter("busy", meters, tags),
+        duplicateCounter("doubtful", meters, tags));
   }
 
-  private static Counter seen(String state, MeterSet meters, Tags tags) {
+  private static Counter duplicateCounter(String state, MeterSet meters, Tags tags) {
     String what = "Messages that the dedupe store knew already";
     return meters.counter("bowline.consumer.duplicates", what, tags.and("seen", state));
   }

@@ -39,89 +39,90 @@ import org.slf4j.LoggerFactory;
  */
 public final class HealthMonitor {
   private static final Logger log = LoggerFactory.getLogger(HealthMonitor.class);
-  private static final long LONGEST_PERIOD = Duration.ofSeconds(1).toNanos();
-  private static final long SHORTEST_PERIOD = Duration.ofMillis(5).toNanos();
+  private static final long MAX_CHECK_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long MIN_CHECK_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
 
-  private static final long LOSSES_WITHIN = Duration.ofMinutes(10).toNanos();
-  private static final int MOST_LOSSES = 100;
-  private static final int MOST_FAILURE_CHARS = 500;
+  private static final long LANE_LOSS_WINDOW_NANOS = Duration.ofMinutes(10).toNanos();
+  private static final int MAX_REMEMBERED_LANE_LOSSES = 100;
+  private static final int MAX_FAILURE_CHARS = 500;
 
-  private final String who;
-  private final long period;
-  private final HealthRules diagnosis;
-  private final LongSupplier nanos;
+  private final String consumerName;
+  private final long checkIntervalNanos;
+  private final HealthRules rules;
+  private final LongSupplier nanoClock;
   private final Gate gate;
-  private final Supplier<List<String>> outside;
-  private final AtomicInteger failures = new AtomicInteger();
+  private final Supplier<List<String>> externalReasons;
+  private final AtomicInteger consecutiveFailures = new AtomicInteger();
 
   /** Messages of parked keys that were dead-lettered since the last successful call. */
-  private final AtomicInteger followers = new AtomicInteger();
+  private final AtomicInteger consecutiveParkedKeyMessages = new AtomicInteger();
 
   private volatile Failure lastFailure = new Failure("", null);
-  private volatile @Nullable Obstacle postponed;
-  private final HeldMessageScan sweep = new HeldMessageScan();
-  private Supplier<List<InFlightMessage>> ofOtherSources = List::of;
-  private BooleanSupplier anyWaitsOutside = () -> false;
+  private volatile @Nullable Obstacle postponement;
+  private final HeldMessageScan messageScan = new HeldMessageScan();
+  private Supplier<List<InFlightMessage>> nonBrokerMessages = List::of;
+  private BooleanSupplier hasNonBrokerMessages = () -> false;
   private final WaitingLanes waitingLanes;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
-  private volatile @Nullable Health otherDeath;
+  private volatile @Nullable Health healthAfterOtherThreadDied;
 
   /** The state of the polling thread. Only that thread writes this field and the following ones. */
   private volatile Phase phase = Phase.WORKING;
 
-  private volatile String trouble = "";
-  private volatile long polled;
-  private volatile long triedToJoin;
-  private volatile long settledAt;
-  private volatile HealthSnapshot.Held held = HealthSnapshot.Held.NOTHING;
+  private volatile String pollFailureText = "";
+  private volatile long lastPollNanos;
+  private volatile long lastJoinAttemptNanos;
+  private volatile long lastSettledNanos;
+  private volatile HealthSnapshot.Held heldSnapshot = HealthSnapshot.Held.NOTHING;
 
-  private volatile Flow flow = Flow.FREE;
+  private volatile Flow flowSnapshot = Flow.UNOBSTRUCTED;
 
   /** When lanes were lost recently; replaced, never changed. */
-  private volatile List<Long> losses = List.of();
+  private volatile List<Long> laneLossTimesNanos = List.of();
 
   private volatile int heldMessages;
   private volatile long heldBytes;
-  private String brokeBy = "";
-  private long settled;
-  private long heldSince;
-  private long sweptAt;
+  private String subscriptionFailureText = "";
+  private long settledCount;
+  private long heldSinceNanos;
+  private long lastScanNanos;
 
-  /** The status at the last {@link #check}, which alone writes it. */
-  private Status last = Status.UP;
+  /** The status at the last {@link #checkAndLogHealth}, which alone writes it. */
+  private Status lastStatus = Status.UP;
 
   private record Failure(String type, @Nullable String store) {}
 
   /**
    * Creates the monitor of one consumer.
    *
-   * @param who names the consumer in the log
+   * @param consumerName names the consumer in the log
    * @param stuckAfter in nanoseconds
    * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
-   * @param outside what is wrong with the broker's connections and the stores, a sentence each;
-   *     called by any thread
+   * @param externalReasons what is wrong with the broker's connections and the stores, a sentence
+   *     each; called by any thread
    */
   public HealthMonitor(
-      String who,
+      String consumerName,
       long stuckAfter,
       long pace,
       int concurrency,
-      LongSupplier nanos,
+      LongSupplier nanoClock,
       Gate gate,
-      Supplier<List<String>> outside) {
-    this.waitingLanes = new WaitingLanes(concurrency, sweep);
-    this.who = who;
-    this.nanos = nanos;
+      Supplier<List<String>> externalReasons) {
+    this.waitingLanes = new WaitingLanes(concurrency, messageScan);
+    this.consumerName = consumerName;
+    this.nanoClock = nanoClock;
     this.gate = gate;
-    this.outside = outside;
-    diagnosis = new HealthRules(stuckAfter, pace);
-    period = Math.max(SHORTEST_PERIOD, Math.min(stuckAfter / 4, LONGEST_PERIOD));
-    long now = nanos.getAsLong();
-    polled = now;
-    settledAt = now;
-    heldSince = now;
-    sweptAt = now;
+    this.externalReasons = externalReasons;
+    rules = new HealthRules(stuckAfter, pace);
+    checkIntervalNanos =
+        Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(stuckAfter / 4, MAX_CHECK_INTERVAL_NANOS));
+    long now = nanoClock.getAsLong();
+    lastPollNanos = now;
+    lastSettledNanos = now;
+    heldSinceNanos = now;
+    lastScanNanos = now;
   }
 
   /**
@@ -130,59 +131,60 @@ public final class HealthMonitor {
    * @param current those that are being handled
    * @param anyWaits whether there are any, also outside this member
    */
-  public void watch(Supplier<List<InFlightMessage>> current, BooleanSupplier anyWaits) {
-    this.ofOtherSources = current;
-    this.anyWaitsOutside = anyWaits;
+  public void watchNonBrokerMessages(
+      Supplier<List<InFlightMessage>> current, BooleanSupplier anyWaits) {
+    this.nonBrokerMessages = current;
+    this.hasNonBrokerMessages = anyWaits;
   }
 
   /** How long a message may fail before that is reported. */
-  public static Duration standstill(long stuckAfterNanos) {
-    return Duration.ofNanos(HealthRules.standstill(stuckAfterNanos));
+  public static Duration standstillThreshold(long stuckAfterNanos) {
+    return Duration.ofNanos(HealthRules.standstillThresholdNanos(stuckAfterNanos));
   }
 
-  public Duration period() {
-    return Duration.ofNanos(period);
+  public Duration checkInterval() {
+    return Duration.ofNanos(checkIntervalNanos);
   }
 
   /** A call of the handler starts on this thread. */
-  public void began(Call call) {
-    call.step();
+  public void onCallStarted(Call call) {
+    call.toggleRunning();
   }
 
-  public void ended(Call call, @Nullable Throwable failure) {
-    call.step();
+  public void onCallEnded(Call call, @Nullable Throwable failure) {
+    call.toggleRunning();
     if (failure == null) {
       // A skipped message shows nothing, unless it is one of those that have failed.
-      if (call.skipped && call.first.attempts.isFresh()) {
+      if (call.handlerSkipped && call.firstMessage.attempts.isFresh()) {
         return;
       }
-      if (failures.get() != 0) {
-        failures.set(0);
-        postponed = null;
+      if (consecutiveFailures.get() != 0) {
+        consecutiveFailures.set(0);
+        postponement = null;
       }
-      if (followers.get() != 0) {
-        followers.set(0);
+      if (consecutiveParkedKeyMessages.get() != 0) {
+        consecutiveParkedKeyMessages.set(0);
       }
-    } else if (call.first.lane.isOpen() && !(failure instanceof ClaimBusy)) {
+    } else if (call.firstMessage.lane.isOpen() && !(failure instanceof ClaimBusy)) {
       String store = failure instanceof Deferral deferral ? deferral.failedStore() : null;
       Throwable cause = store == null ? null : failure.getCause();
       String type = failure.getClass().getName();
       lastFailure =
           new Failure(cause == null ? type : cause.getClass().getName() + " (" + type + ")", store);
-      postponed = failure instanceof Postponed later ? postponed(later) : null;
-      failures.incrementAndGet();
+      postponement = failure instanceof Postponed later ? toPostponement(later) : null;
+      consecutiveFailures.incrementAndGet();
     }
   }
 
   /** A message is dead-lettered without a call, since its key is parked. */
-  public void followsParkedKey() {
-    followers.incrementAndGet();
+  public void countParkedKeyMessage() {
+    consecutiveParkedKeyMessages.incrementAndGet();
   }
 
   private List<String> otherReasons() {
-    List<String> reasons = new ArrayList<>(outside.get());
-    int inARow = followers.get();
-    if (inARow >= HealthRules.MANY_FAILURES) {
+    List<String> reasons = new ArrayList<>(externalReasons.get());
+    int inARow = consecutiveParkedKeyMessages.get();
+    if (inARow >= HealthRules.CONSECUTIVE_FAILURE_THRESHOLD) {
       reasons.add(
           "the last "
               + inARow
@@ -192,84 +194,90 @@ public final class HealthMonitor {
     return reasons;
   }
 
-  private Obstacle postponed(Postponed failure) {
+  private Obstacle toPostponement(Postponed failure) {
     Throwable cause = failure.getCause();
     String why = (cause == null ? failure : cause).getClass().getName();
-    Obstacle before = postponed;
-    return new Obstacle(why, before == null ? nanos.getAsLong() : before.since());
+    Obstacle before = postponement;
+    return new Obstacle(why, before == null ? nanoClock.getAsLong() : before.sinceNanos());
   }
 
   /**
    * An iteration of the polling thread is done; returns whether the messages in memory were
    * checked.
    */
-  public boolean polled(HeldMessages memory, long settledSoFar, Subscription subscription) {
-    long now = nanos.getAsLong();
-    polled = now;
+  public boolean onPollCompleted(
+      HeldMessages memory, long settledSoFar, Subscription subscription) {
+    long now = nanoClock.getAsLong();
+    lastPollNanos = now;
     boolean fresh = phase != Phase.WORKING;
     phase = Phase.WORKING;
-    if (settledSoFar != settled) {
-      settled = settledSoFar;
-      settledAt = now;
+    if (settledSoFar != settledCount) {
+      settledCount = settledSoFar;
+      lastSettledNanos = now;
     }
-    heldMessages = memory.messages();
+    heldMessages = memory.messageCount();
     heldBytes = memory.bytes();
-    if (fresh || memory.messages() == 0) {
-      heldSince = now;
+    if (fresh || memory.messageCount() == 0) {
+      heldSinceNanos = now;
     }
-    if (now - sweptAt < period) {
+    if (now - lastScanNanos < checkIntervalNanos) {
       return false;
     }
-    sweptAt = now;
-    if (postponed != null && memory.messages() == 0 && !anyWaitsOutside.getAsBoolean()) {
+    lastScanNanos = now;
+    if (postponement != null
+        && memory.messageCount() == 0
+        && !hasNonBrokerMessages.getAsBoolean()) {
       // Other members have the postponed messages now, so no call here will end the report.
-      postponed = null;
-      failures.set(0);
+      postponement = null;
+      consecutiveFailures.set(0);
     }
-    sweep.leaves(memory.takeLeft());
-    held = sweep.over(memory, ofOtherSources.get(), heldSince, now);
-    flow =
+    messageScan.watchRunningOfRemovedLanes(memory.takeRunningOfRemovedLanes());
+    heldSnapshot = messageScan.scanMessages(memory, nonBrokerMessages.get(), heldSinceNanos, now);
+    flowSnapshot =
         new Flow(
-            waitingLanes.over(
+            waitingLanes.findWaitingLanes(
                 memory,
                 Capabilities.lanePausing(subscription)::laneLimit,
                 subscription.capability(Prefetching.class).isPresent(),
                 now),
-            subscription.readFailure().map(why -> unreadable(why, now)).orElse(null),
-            fenced(Capabilities.lanePausing(subscription).fencedLanes(), now));
+            subscription.readFailure().map(why -> toReadObstacle(why, now)).orElse(null),
+            toFencedLanes(Capabilities.lanePausing(subscription).fencedLanes(), now));
     return true;
   }
 
-  private Map<Integer, Fenced> fenced(Map<Integer, Integer> parents, long now) {
+  private Map<Integer, Fenced> toFencedLanes(Map<Integer, Integer> parents, long now) {
     Map<Integer, Fenced> fenced = new TreeMap<>();
     parents.forEach(
         (lane, parent) -> {
-          Fenced before = flow.fenced().get(lane);
-          fenced.put(lane, new Fenced(parent, before == null ? now : before.since()));
+          Fenced before = flowSnapshot.fencedLanes().get(lane);
+          fenced.put(lane, new Fenced(parent, before == null ? now : before.sinceNanos()));
         });
     return fenced;
   }
 
   /** How many lanes waited at a fence at the last check. */
-  public int fencedLanes() {
-    return flow.fenced().size();
+  public int fencedLaneCount() {
+    return flowSnapshot.fencedLanes().size();
   }
 
-  private Obstacle unreadable(String why, long now) {
-    Obstacle before = flow.unreadable();
-    return new Obstacle(why, before == null ? now : before.since());
+  private Obstacle toReadObstacle(String why, long now) {
+    Obstacle before = flowSnapshot.readFailure();
+    return new Obstacle(why, before == null ? now : before.sinceNanos());
   }
 
   /** An attempt to join the group again has failed. */
-  public void joinFailed(Throwable failure) {
+  public void onJoinFailed(Throwable failure) {
     if (phase == Phase.WORKING) {
-      brokeBy = described(failure);
-      trouble = brokeBy;
+      subscriptionFailureText = describeFailure(failure);
+      pollFailureText = subscriptionFailureText;
       phase = Phase.JOINING;
     } else {
-      trouble = brokeBy + ", the last attempt to join failed by " + described(failure);
+      pollFailureText =
+          subscriptionFailureText
+              + ", the last attempt to join failed by "
+              + describeFailure(failure);
     }
-    triedToJoin = nanos.getAsLong();
+    lastJoinAttemptNanos = nanoClock.getAsLong();
   }
 
   /** Messages in memory after the last iteration. */
@@ -282,118 +290,125 @@ public final class HealthMonitor {
     return heldBytes;
   }
 
-  public void lostLanes() {
-    List<Long> all = new ArrayList<>(losses);
-    all.add(nanos.getAsLong());
-    losses = List.copyOf(all.subList(Math.max(0, all.size() - MOST_LOSSES), all.size()));
+  public void onLanesLost() {
+    List<Long> all = new ArrayList<>(laneLossTimesNanos);
+    all.add(nanoClock.getAsLong());
+    laneLossTimesNanos =
+        List.copyOf(all.subList(Math.max(0, all.size() - MAX_REMEMBERED_LANE_LOSSES), all.size()));
   }
 
   /** The subscription failed; its messages were dropped. */
-  public void broke(Throwable failure, HeldMessages memory) {
-    brokeBy = described(failure);
-    trouble = brokeBy;
-    triedToJoin = nanos.getAsLong();
+  public void onSubscriptionFailed(Throwable failure, HeldMessages memory) {
+    subscriptionFailureText = describeFailure(failure);
+    pollFailureText = subscriptionFailureText;
+    lastJoinAttemptNanos = nanoClock.getAsLong();
     phase = Phase.JOINING;
-    sweep.leaves(memory.takeLeft());
-    holdsNothing();
+    messageScan.watchRunningOfRemovedLanes(memory.takeRunningOfRemovedLanes());
+    clearHeldState();
   }
 
   /** The polling thread is alive, and stays out of the group on purpose. */
-  public void standsBy() {
-    polled = nanos.getAsLong();
+  public void onStandby() {
+    lastPollNanos = nanoClock.getAsLong();
     phase = Phase.WORKING;
-    holdsNothing();
+    clearHeldState();
   }
 
-  private void holdsNothing() {
-    flow = Flow.FREE;
-    held = HealthSnapshot.Held.NOTHING;
+  private void clearHeldState() {
+    flowSnapshot = Flow.UNOBSTRUCTED;
+    heldSnapshot = HealthSnapshot.Held.NOTHING;
     heldMessages = 0;
     heldBytes = 0;
-    settled = 0;
+    settledCount = 0;
   }
 
   /**
    * Names the class of a failure. Only a transport's message is added, since only that is known to
    * contain no secret.
    */
-  private static String described(Throwable failure) {
+  private static String describeFailure(Throwable failure) {
     String type = failure.getClass().getName();
     return failure instanceof TransportException
         ? type
             + " ("
-            + UserText.shown(String.valueOf(failure.getMessage()), MOST_FAILURE_CHARS)
+            + UserText.truncateAndEscape(String.valueOf(failure.getMessage()), MAX_FAILURE_CHARS)
             + ")"
         : type;
   }
 
-  public void closing() {
+  public void onClosing() {
     if (phase != Phase.DIED) {
       phase = Phase.CLOSING;
     }
   }
 
   /** The consumer is closed; if its thread had died, that stays visible. */
-  public void closed() {
+  public void onClosed() {
     if (phase != Phase.DIED) {
       phase = Phase.CLOSED;
     }
   }
 
   /** The polling thread was terminated by an unexpected exception. */
-  public void died(Throwable failure) {
-    trouble = failure.getClass().getName();
+  public void onPollingThreadDied(Throwable failure) {
+    pollFailureText = failure.getClass().getName();
     phase = Phase.DIED;
   }
 
   /** Another thread that the consumer needs was terminated by an unexpected exception. */
-  public void otherThreadDied(String thread, Throwable failure) {
-    otherDeath = HealthRules.died(thread, failure.getClass().getName());
+  public void onOtherThreadDied(String thread, Throwable failure) {
+    healthAfterOtherThreadDied =
+        HealthRules.healthAfterThreadDied(thread, failure.getClass().getName());
   }
 
   public Health health() {
-    Health death = otherDeath;
+    Health death = healthAfterOtherThreadDied;
     if (death != null && phase != Phase.CLOSED) {
       return death;
     }
-    long now = nanos.getAsLong();
-    long recent = losses.stream().filter(at -> now - at <= LOSSES_WITHIN).count();
+    long now = nanoClock.getAsLong();
+    long recent =
+        laneLossTimesNanos.stream().filter(at -> now - at <= LANE_LOSS_WINDOW_NANOS).count();
     Failure latest = lastFailure;
     HealthSnapshot snapshot =
         new HealthSnapshot(
-            new HealthSnapshot.Loop(phase, polled, triedToJoin, settledAt, trouble),
-            held,
-            new HealthSnapshot.Calls(failures.get(), latest.type, latest.store, postponed),
+            new HealthSnapshot.Loop(
+                phase, lastPollNanos, lastJoinAttemptNanos, lastSettledNanos, pollFailureText),
+            heldSnapshot,
+            new HealthSnapshot.Calls(
+                consecutiveFailures.get(), latest.type, latest.store, postponement),
             gateState(),
             otherReasons(),
-            flow,
+            flowSnapshot,
             (int) recent);
-    return diagnosis.of(snapshot, now);
+    return rules.evaluate(snapshot, now);
   }
 
   /** A circuit stays open without messages to probe with, but then it holds nothing back. */
   private Gate.State gateState() {
     Gate.State state = gate.state();
-    boolean idle = failures.get() == 0 && heldMessages == 0 && !anyWaitsOutside.getAsBoolean();
-    return idle ? new Gate.State(state.paused(), null, state.open()) : state;
+    boolean idle =
+        consecutiveFailures.get() == 0 && heldMessages == 0 && !hasNonBrokerMessages.getAsBoolean();
+    return idle ? new Gate.State(state.pause(), null, state.admittingSinceNanos()) : state;
   }
 
-  private boolean isNews(Status status) {
-    return status != last && (last == Status.STUCK || warnings.allows(status.name()));
+  private boolean shouldLogStatusChange(Status status) {
+    return status != lastStatus
+        && (lastStatus == Status.STUCK || warningThrottle.allows(status.name()));
   }
 
   /** Logs changes of the status, and once a minute that it is STUCK. */
-  public synchronized void check() {
+  public synchronized void checkAndLogHealth() {
     Health now = health();
-    if (now.status() == Status.STUCK && warnings.allows("stuck")) {
-      log.warn("{} is STUCK: {}", who, now.reason());
-    } else if (now.status() == Status.DEGRADED && !flow.lanes().isEmpty()) {
-      if (warnings.allows("lanes")) {
-        log.warn("{} is DEGRADED: {}. Logged at most once a minute", who, now.reason());
+    if (now.status() == Status.STUCK && warningThrottle.allows("stuck")) {
+      log.warn("{} is STUCK: {}", consumerName, now.reason());
+    } else if (now.status() == Status.DEGRADED && !flowSnapshot.waitingLanes().isEmpty()) {
+      if (warningThrottle.allows("lanes")) {
+        log.warn("{} is DEGRADED: {}. Logged at most once a minute", consumerName, now.reason());
       }
-    } else if (now.status() != Status.STUCK && isNews(now.status())) {
-      log.info("{} is {} {}", who, now.status(), now.reason());
+    } else if (now.status() != Status.STUCK && shouldLogStatusChange(now.status())) {
+      log.info("{} is {} {}", consumerName, now.status(), now.reason());
     }
-    last = now.status();
+    lastStatus = now.status();
   }
 }

@@ -20,25 +20,27 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HeldMessageScan {
   /** The most running calls of revoked lanes that are still watched. */
-  private static final int MOST_LEFT = 1_000;
+  private static final int MAX_RUNNING_OF_REMOVED_LANES = 1_000;
 
-  private final List<InFlightMessage> left = new ArrayList<>();
-  private @Nullable InFlightMessage running;
-  private @Nullable InFlightMessage failing;
-  private int undelivered;
-  private Map<InFlightMessage, Running> calls = new HashMap<>();
-  private Map<InFlightMessage, Long> failures = new HashMap<>();
+  private final List<InFlightMessage> runningOfRemovedLanes = new ArrayList<>();
+  private @Nullable InFlightMessage longestRunning;
+  private @Nullable InFlightMessage longestFailing;
+  private int unconfirmedDeadLetters;
+  private Map<InFlightMessage, Running> runningCalls = new HashMap<>();
+  private Map<InFlightMessage, Long> failingSinceByMessage = new HashMap<>();
 
   /** The running calls that the previous scan saw; empty between scans. */
   private Map<InFlightMessage, Running> earlierCalls = Map.of();
 
   private Map<InFlightMessage, Long> earlierFailures = Map.of();
 
-  private record Running(int steps, long since) {}
+  private record Running(int callTransitions, long sinceNanos) {}
 
   /** Adds messages whose handlers were running when their lanes were removed. */
-  void leaves(List<InFlightMessage> messages) {
-    messages.stream().limit(Math.max(0, MOST_LEFT - left.size())).forEach(left::add);
+  void watchRunningOfRemovedLanes(List<InFlightMessage> messages) {
+    messages.stream()
+        .limit(Math.max(0, MAX_RUNNING_OF_REMOVED_LANES - runningOfRemovedLanes.size()))
+        .forEach(runningOfRemovedLanes::add);
   }
 
   /**
@@ -46,75 +48,85 @@ public final class HeldMessageScan {
    *
    * @param ofOtherSources the messages that are being handled and do not come from the broker
    */
-  Held over(HeldMessages held, List<InFlightMessage> ofOtherSources, long heldSince, long now) {
-    earlierCalls = calls;
-    earlierFailures = failures;
-    calls = new HashMap<>();
-    failures = new HashMap<>();
-    running = null;
-    failing = null;
-    undelivered = 0;
+  Held scanMessages(
+      HeldMessages held, List<InFlightMessage> ofOtherSources, long heldSince, long now) {
+    earlierCalls = runningCalls;
+    earlierFailures = failingSinceByMessage;
+    runningCalls = new HashMap<>();
+    failingSinceByMessage = new HashMap<>();
+    longestRunning = null;
+    longestFailing = null;
+    unconfirmedDeadLetters = 0;
     int unsaved = 0;
     int unstored = 0;
-    for (LaneMessages lane : held.all()) {
-      for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
-        see(inFlight, now);
-        undelivered += inFlight.attempts.awaitsDeadLetter() ? 1 : 0;
+    for (LaneMessages lane : held.allLanes()) {
+      for (InFlightMessage inFlight = lane.oldest();
+          inFlight != null;
+          inFlight = inFlight.nextInLane) {
+        inspectMessage(inFlight, now);
+        unconfirmedDeadLetters += inFlight.attempts.awaitsDeadLetter() ? 1 : 0;
         unsaved += inFlight.isDone() ? 1 : 0;
         unstored += inFlight.awaitsStore ? 1 : 0;
       }
     }
     for (InFlightMessage inFlight : ofOtherSources) {
-      see(inFlight, now);
-      undelivered += inFlight.attempts.awaitsDeadLetter() ? 1 : 0;
+      inspectMessage(inFlight, now);
+      unconfirmedDeadLetters += inFlight.attempts.awaitsDeadLetter() ? 1 : 0;
     }
-    left.removeIf(inFlight -> !inFlight.isRunning());
-    left.forEach(inFlight -> see(inFlight, now));
+    runningOfRemovedLanes.removeIf(inFlight -> !inFlight.isRunning());
+    runningOfRemovedLanes.forEach(inFlight -> inspectMessage(inFlight, now));
     earlierCalls = Map.of();
     earlierFailures = Map.of();
     return new Held(
-        held.messages(),
+        held.messageCount(),
         heldSince,
-        running == null ? null : place(running, runningSince(running, now)),
-        failing == null ? null : place(failing, failingSince(failing, now)),
-        undelivered,
+        longestRunning == null
+            ? null
+            : describeBlockingMessage(longestRunning, runningSince(longestRunning, now)),
+        longestFailing == null
+            ? null
+            : describeBlockingMessage(longestFailing, failingSince(longestFailing, now)),
+        unconfirmedDeadLetters,
         unsaved,
         unstored);
   }
 
-  private void see(InFlightMessage inFlight, long now) {
+  private void inspectMessage(InFlightMessage inFlight, long now) {
     if (inFlight.isRunning()) {
-      int steps = inFlight.steps();
+      int steps = inFlight.callTransitions();
       Running seen = earlierCalls.get(inFlight);
-      calls.put(inFlight, seen != null && seen.steps == steps ? seen : new Running(steps, now));
-      if (running == null || runningSince(inFlight, now) < runningSince(running, now)) {
-        running = inFlight;
+      runningCalls.put(
+          inFlight, seen != null && seen.callTransitions == steps ? seen : new Running(steps, now));
+      if (longestRunning == null
+          || runningSince(inFlight, now) < runningSince(longestRunning, now)) {
+        longestRunning = inFlight;
       }
     }
     if (inFlight.isFailing()) {
-      failures.put(inFlight, earlierFailures.getOrDefault(inFlight, now));
-      if (failing == null || failingSince(inFlight, now) < failingSince(failing, now)) {
-        failing = inFlight;
+      failingSinceByMessage.put(inFlight, earlierFailures.getOrDefault(inFlight, now));
+      if (longestFailing == null
+          || failingSince(inFlight, now) < failingSince(longestFailing, now)) {
+        longestFailing = inFlight;
       }
     }
   }
 
   /** When the running call of the message was first seen; now if the last scan saw none. */
   long runningSince(InFlightMessage inFlight, long now) {
-    Running seen = calls.get(inFlight);
-    return seen == null ? now : seen.since;
+    Running seen = runningCalls.get(inFlight);
+    return seen == null ? now : seen.sinceNanos;
   }
 
   boolean sawFailing(InFlightMessage inFlight) {
-    return failures.containsKey(inFlight);
+    return failingSinceByMessage.containsKey(inFlight);
   }
 
   /** When the message was first seen to fail; now if the last scan did not see that. */
   long failingSince(InFlightMessage inFlight, long now) {
-    return failures.getOrDefault(inFlight, now);
+    return failingSinceByMessage.getOrDefault(inFlight, now);
   }
 
-  private static Place place(InFlightMessage inFlight, long since) {
+  private static Place describeBlockingMessage(InFlightMessage inFlight, long since) {
     String message =
         String.format(
             Locale.ROOT,
@@ -127,6 +139,6 @@ public final class HeldMessageScan {
         message,
         since,
         inFlight.attempts.failedCalls() + inFlight.attempts.deferrals(),
-        inFlight.lane.takenAfter(inFlight));
+        inFlight.lane.arrivalsAfter(inFlight));
   }
 }

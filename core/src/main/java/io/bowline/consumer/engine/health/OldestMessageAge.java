@@ -22,7 +22,7 @@ public final class OldestMessageAge {
   private final Clock clock;
 
   /** When the oldest message was created, in milliseconds since 1970. */
-  private volatile long born = NOTHING_HELD;
+  private volatile long oldestCreatedAtMillis = NOTHING_HELD;
 
   OldestMessageAge(Clock clock) {
     this.clock = clock;
@@ -32,18 +32,18 @@ public final class OldestMessageAge {
   void update(HeldMessages held) {
     long oldest = NOTHING_HELD;
     boolean known = false;
-    for (LaneMessages lane : held.all()) {
-      OptionalLong time = bornAt(lane.oldest());
+    for (LaneMessages lane : held.allLanes()) {
+      OptionalLong time = createdAtMillis(lane.oldest());
       if (time.isPresent()) {
         known = true;
         oldest = Math.min(oldest, time.getAsLong());
       }
     }
-    born = known || held.messages() == 0 ? oldest : NOT_KNOWN;
+    oldestCreatedAtMillis = known || held.messageCount() == 0 ? oldest : NOT_KNOWN;
   }
 
   /** When a message was created, in milliseconds since 1970; empty if its id has no time. */
-  public static OptionalLong bornAt(@Nullable InFlightMessage inFlight) {
+  public static OptionalLong createdAtMillis(@Nullable InFlightMessage inFlight) {
     return inFlight == null
         ? OptionalLong.empty()
         : inFlight
@@ -55,8 +55,8 @@ public final class OldestMessageAge {
   }
 
   /** The age of the oldest message; 0 if nothing is held, NaN if it is unknown. */
-  double seconds() {
-    long time = born;
+  double ageSeconds() {
+    long time = oldestCreatedAtMillis;
     if (time == NOTHING_HELD) {
       return 0;
     }

@@ -10,37 +10,37 @@ import org.jspecify.annotations.Nullable;
 /** Says of lanes that wait for a key: the lane, the key, the cause, and what to do. Pure. */
 final class WaitingLaneText {
   /** The most lanes with a reason of their own. */
-  private static final int MOST_LANES = 5;
+  private static final int MAX_LISTED_LANES = 5;
 
   /** The most characters of a key or an id. */
-  private static final int LONGEST = 100;
+  private static final int MAX_SHOWN_CHARS = 100;
 
   private WaitingLaneText() {}
 
   /** Adds the reasons for these lanes. */
   static void describe(List<WaitingLane> lanes, long now, List<String> reasons) {
-    lanes.stream().limit(MOST_LANES).forEach(lane -> reasons.add(of(lane, now)));
-    if (lanes.size() > MOST_LANES) {
-      reasons.add((lanes.size() - MOST_LANES) + " more lanes wait for a key");
+    lanes.stream().limit(MAX_LISTED_LANES).forEach(lane -> reasons.add(describeLane(lane, now)));
+    if (lanes.size() > MAX_LISTED_LANES) {
+      reasons.add((lanes.size() - MAX_LISTED_LANES) + " more lanes wait for a key");
     }
   }
 
-  private static String of(WaitingLane lane, long now) {
-    String id = UserText.shown(lane.id(), LONGEST);
-    String span = HealthSnapshot.span(now - lane.since());
+  private static String describeLane(WaitingLane lane, long now) {
+    String id = UserText.truncateAndEscape(lane.firstMessageId(), MAX_SHOWN_CHARS);
+    String span = HealthSnapshot.formatDuration(now - lane.sinceNanos());
     String cause =
         switch (lane.cause()) {
           case FAILING ->
               "Message %s has been failing for %s, at last by %s. Fix the cause, which the log has,"
-                      .formatted(id, span, lane.failure())
+                      .formatted(id, span, lane.failureClassName())
                   + " or let such messages go to the dead letters sooner: deadLetters(topic), fewer"
                   + " attempts, parkKey(); or let them wait in a retryStore(…)";
           case POSTPONED ->
               "Message %s has been deferred for %s, at last by %s, and uses up no attempts. Provide what it waits for, which the log has"
-                  .formatted(id, span, lane.failure());
+                  .formatted(id, span, lane.failureClassName());
           case ALL_FAILING ->
               "For %s its messages have failed one after another, at last by %s. Fix the cause, which the log has, or spare them the retries: fatal(…), parkKey()"
-                  .formatted(span, lane.failure());
+                  .formatted(span, lane.failureClassName());
           case DEAD_LETTER ->
               "The dead letter of message %s is not confirmed. The WARNs in the log say why"
                   .formatted(id);
@@ -61,14 +61,18 @@ final class WaitingLaneText {
         "lane %d waits for %s, of which %,d %s in memory: %s, so other keys of this lane wait too."
             + " %s",
         lane.lane(),
-        key(lane.key()),
+        describeKey(lane.key()),
         lane.messages(),
         lane.messages() == 1 ? "message is" : "messages are",
-        lane.limit() == null ? "the lane's share of maxInMemory is used up" : lane.limit(),
+        lane.reachedLimit() == null
+            ? "the lane's share of maxInMemory is used up"
+            : lane.reachedLimit(),
         cause);
   }
 
-  private static String key(@Nullable String key) {
-    return key == null ? "messages without a key" : "key '" + UserText.shown(key, LONGEST) + "'";
+  private static String describeKey(@Nullable String key) {
+    return key == null
+        ? "messages without a key"
+        : "key '" + UserText.truncateAndEscape(key, MAX_SHOWN_CHARS) + "'";
   }
 }

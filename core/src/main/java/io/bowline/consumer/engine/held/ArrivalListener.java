@@ -9,10 +9,10 @@ public interface ArrivalListener {
    * The messages of a poll are about to be scheduled.
    *
    * @param shared whether other members receive messages of their lanes too
-   * @param ofTopic how many lanes the topic has
+   * @param topicLaneCount how many lanes the topic has
    */
-  void arrived(List<InFlightMessage> messages, boolean shared, int ofTopic);
+  void onMessagesArrived(List<InFlightMessage> messages, boolean shared, int topicLaneCount);
 
   /** The later messages of this lane may have keys that were in its parent before. */
-  void passedFence(LaneMessages lane, int ofTopic);
+  void onFencePassed(LaneMessages lane, int topicLaneCount);
 }

@@ -15,20 +15,20 @@ public final class Attempts {
   private int failedCalls;
 
   /** Failed calls together with other messages: they do not count for the limit. */
-  private int forgiven;
+  private int uncountedBatchFailures;
 
   /** How many attempts the attempt store has counted, in all processes; 0 without a store. */
-  private int recorded;
+  private int storedAttempts;
 
   private int deferrals;
-  private int callLimit;
+  private int batchSizeLimit;
   private int failedDeadLetters;
   private boolean blocksKey;
   private @Nullable Class<?> lastFailure;
   private @Nullable Throwable failureInBatch;
 
   /** Sets how many earlier deliveries of the message never reached the handler. */
-  public void deliveredUnseen(int deliveries) {
+  public void setUnseenDeliveries(int deliveries) {
     unseenDeliveries = deliveries;
   }
 
@@ -43,20 +43,20 @@ public final class Attempts {
    *
    * @param counts false if that was not the message's fault, as in an outage
    */
-  public void failed(Throwable failure, boolean counts) {
+  public void recordFailure(Throwable failure, boolean counts) {
     lastFailure = failure.getClass();
-    failedBehindAnother(counts);
+    recordSharedFailure(counts);
   }
 
   /** A call has failed that began with another message of its key. */
-  public void failedBehindAnother(boolean counts) {
+  public void recordSharedFailure(boolean counts) {
     blocksKey = true;
     failedCalls += counts ? 1 : 0;
   }
 
   /** A store or the handler has deferred the message, which uses no attempt. */
-  public void deferred(Throwable reason) {
-    failed(reason, false);
+  public void recordDeferral(Throwable reason) {
+    recordFailure(reason, false);
     deferrals++;
   }
 
@@ -78,15 +78,15 @@ public final class Attempts {
   }
 
   /** Limits the size of the next batch that this message is in. */
-  public void limitCallsTo(int messages) {
-    callLimit = messages;
+  public void limitBatchSizeTo(int messages) {
+    batchSizeLimit = messages;
   }
 
   /** From now on the message is handled alone, with all its attempts. */
   public void continueAlone() {
-    callLimit = 1;
-    forgiven = failedCalls;
-    recorded = 0;
+    batchSizeLimit = 1;
+    uncountedBatchFailures = failedCalls;
+    storedAttempts = 0;
     blocksKey = false;
   }
 
@@ -95,12 +95,12 @@ public final class Attempts {
    *
    * @param failure the result of its next call, which then runs no handler; null to call it again
    */
-  void failedInBatch(@Nullable Throwable failure) {
+  void recordFailureInBatch(@Nullable Throwable failure) {
     continueAlone();
     failureInBatch = failure;
   }
 
-  /** Returns and clears the failure that {@link #failedInBatch} has kept. */
+  /** Returns and clears the failure that {@link #recordFailureInBatch} has kept. */
   public @Nullable Throwable takeFailureInBatch() {
     Throwable failure = failureInBatch;
     failureInBatch = null;
@@ -108,20 +108,20 @@ public final class Attempts {
   }
 
   /** Sets how many attempts the attempt store has counted. */
-  public void recorded(int attempts) {
-    recorded = attempts;
+  public void setStoredAttempts(int attempts) {
+    storedAttempts = attempts;
   }
 
   /** The attempt store takes back the attempt that it has counted last. */
-  public void forgiveRecorded() {
-    recorded = Math.max(0, recorded - 1);
+  public void decrementStoredAttempts() {
+    storedAttempts = Math.max(0, storedAttempts - 1);
   }
 
   /**
    * Counts a dead letter of the message that was not confirmed, and returns how often that has
    * happened.
    */
-  public int deadLetterFailed() {
+  public int countFailedDeadLetter() {
     return ++failedDeadLetters;
   }
 
@@ -147,8 +147,8 @@ public final class Attempts {
   /**
    * The largest batch that the message may be in, after a batch with it has failed; 0 for no limit.
    */
-  public int callLimit() {
-    return callLimit;
+  public int batchSizeLimit() {
+    return batchSizeLimit;
   }
 
   /**
@@ -169,29 +169,29 @@ public final class Attempts {
   }
 
   /** The failed calls that count for the limit. */
-  public int counted() {
-    return Math.max(failedCalls - forgiven, recorded);
+  public int usedAttempts() {
+    return Math.max(failedCalls - uncountedBatchFailures, storedAttempts);
   }
 
-  /** What {@link #counted} will be if the call that has just ended counts as a failure. */
-  public int countedWithLastCall() {
-    return Math.max(failedCalls + 1 - forgiven, recorded);
+  /** What {@link #usedAttempts} will be if the call that has just ended counts as a failure. */
+  public int usedAttemptsWithLastCall() {
+    return Math.max(failedCalls + 1 - uncountedBatchFailures, storedAttempts);
   }
 
   /**
    * The number of the message's next attempt, from 1, given the deliveries that the broker has
    * counted.
    */
-  int next(int deliveries) {
-    return Math.max(seen(deliveries) + failedCalls, recorded);
+  int nextAttemptNumber(int deliveries) {
+    return Math.max(deliveriesThatReachedHandler(deliveries) + failedCalls, storedAttempts);
   }
 
   /** The number of the attempt that failed last. */
-  int last(int deliveries) {
-    return Math.max(seen(deliveries) + failedCalls - 1, recorded);
+  int lastAttemptNumber(int deliveries) {
+    return Math.max(deliveriesThatReachedHandler(deliveries) + failedCalls - 1, storedAttempts);
   }
 
-  private int seen(int deliveries) {
+  private int deliveriesThatReachedHandler(int deliveries) {
     return Math.max(1, deliveries - unseenDeliveries);
   }
 }

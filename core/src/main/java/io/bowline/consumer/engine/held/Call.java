@@ -17,13 +17,13 @@ public final class Call {
   public final KeyQueue queue;
 
   /** The first message of the queue that leads this call. */
-  public final InFlightMessage first;
+  public final InFlightMessage firstMessage;
 
   private List<InFlightMessage> messages;
-  private List<KeyQueue> joined = List.of();
+  private List<KeyQueue> joinedQueues = List.of();
 
   /** Whether the handler was not needed, since the messages were duplicates or unwanted. */
-  public boolean skipped;
+  public boolean handlerSkipped;
 
   /** Whether the user's code gets its messages one at a time, in one transaction. */
   public boolean sharesTransaction;
@@ -32,37 +32,37 @@ public final class Call {
   public int skippedMessages;
 
   /** How many failures the circuit breaker had seen when the call was admitted. */
-  public long failuresBefore;
+  public long failureCountAtAdmission;
 
   /** Whether the call holds a permit of a concurrency limit that several consumers share. */
   public boolean hasPermit;
 
   /** The wait before the next call, if this one's failure does not count against its message. */
-  public Duration waitIfExcused = Duration.ZERO;
+  public Duration delayAfterUncountedFailure = Duration.ZERO;
 
   /** When the call started, by {@link System#nanoTime}; set only if there are metrics. */
-  public long began;
+  public long startNanos;
 
-  public Call(KeyQueue queue, InFlightMessage first) {
+  public Call(KeyQueue queue, InFlightMessage firstMessage) {
     this.queue = queue;
-    this.first = first;
-    this.messages = List.of(first);
+    this.firstMessage = firstMessage;
+    this.messages = List.of(firstMessage);
   }
 
   /** Adds messages of a queue. If it runs out of memory, nothing was added. */
   public void add(KeyQueue from, List<InFlightMessage> more) {
     if (size() == 1) {
       messages = new ArrayList<>(messages);
-      joined = new ArrayList<>();
+      joinedQueues = new ArrayList<>();
     }
     if (from != queue) {
-      joined.add(from);
+      joinedQueues.add(from);
     }
     try {
       messages.addAll(more);
     } catch (OutOfMemoryError scarce) {
       if (from != queue) {
-        joined.remove(joined.size() - 1);
+        joinedQueues.remove(joinedQueues.size() - 1);
       }
       throw scarce;
     }
@@ -79,8 +79,8 @@ public final class Call {
   /**
    * The other queues with messages in the call. Whoever passes one on removes it from this list.
    */
-  public List<KeyQueue> joined() {
-    return joined;
+  public List<KeyQueue> joinedQueues() {
+    return joinedQueues;
   }
 
   /**
@@ -88,28 +88,30 @@ public final class Call {
    * one.
    */
   public boolean narrowsDownFailure() {
-    return size() > 1 && first.attempts.callLimit() > 0 && first.attempts.isFresh();
+    return size() > 1
+        && firstMessage.attempts.batchSizeLimit() > 0
+        && firstMessage.attempts.isFresh();
   }
 
   /** Records in each message that the call starts or ends. */
-  public void step() {
+  public void toggleRunning() {
     for (int i = 0; i < messages.size(); i++) {
-      messages.get(i).step();
+      messages.get(i).toggleRunning();
     }
   }
 
   /** The messages as the handler gets them. */
-  public List<Received> attempts() {
-    return messages.stream().map(InFlightMessage::attempt).toList();
+  public List<Received> messagesForHandler() {
+    return messages.stream().map(InFlightMessage::atNextAttempt).toList();
   }
 
   /** Finishes all messages. A revocation of their lane waits until the last one is reported. */
   public void finish() {
     if (size() == 1) {
-      first.finish(Ending.HANDLED);
+      firstMessage.finish(Ending.HANDLED);
       return;
     }
-    finish(messages);
+    finishAsHandled(messages);
   }
 
   /**
@@ -121,21 +123,21 @@ public final class Call {
   public boolean finishBefore(FailedInBatch named, boolean counts) {
     for (int i = 0; i < size(); i++) {
       InFlightMessage one = messages.get(i);
-      if (named.isAt(one.message.id(), one.message.origin().position())) {
-        one.attempts.failedInBatch(counts ? named.failure() : null);
-        finish(messages.subList(0, i));
+      if (named.isFailedMessage(one.message.id(), one.message.origin().position())) {
+        one.attempts.recordFailureInBatch(counts ? named.failure() : null);
+        finishAsHandled(messages.subList(0, i));
         return true;
       }
     }
     return false;
   }
 
-  private void finish(List<InFlightMessage> handled) {
-    first.lane.retain();
+  private void finishAsHandled(List<InFlightMessage> handled) {
+    firstMessage.lane.prolongWork();
     try {
       handled.forEach(message -> message.finish(Ending.HANDLED));
     } finally {
-      first.lane.end();
+      firstMessage.lane.endWork();
     }
   }
 }

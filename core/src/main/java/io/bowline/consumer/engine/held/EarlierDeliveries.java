@@ -12,13 +12,13 @@ import java.util.Set;
 /**
  * Remembers messages whose lane was lost, in case they are redelivered to this consumer: those that
  * were processed are only acknowledged, and deliveries that never reached the handler do not count
- * as attempts. It keeps the last {@value #MOST} of each. Thread-safe.
+ * as attempts. It keeps the last {@value #MAX_ENTRIES} of each. Thread-safe.
  */
 public final class EarlierDeliveries {
-  static final int MOST = 10_000;
+  static final int MAX_ENTRIES = 10_000;
 
-  private final Set<String> handled = Collections.newSetFromMap(new Recent<>());
-  private final Map<String, Integer> unseen = new Recent<>();
+  private final Set<String> handledIdentities = Collections.newSetFromMap(new Recent<>());
+  private final Map<String, Integer> unseenDeliveriesByNativeId = new Recent<>();
 
   /** Avoids all lookups until a lane is lost. */
   private volatile boolean empty = true;
@@ -28,19 +28,20 @@ public final class EarlierDeliveries {
 
     @Override
     protected boolean removeEldestEntry(Map.Entry<String, V> eldest) {
-      return size() > MOST;
+      return size() > MAX_ENTRIES;
     }
   }
 
   /** Remembers that a message was processed and not acknowledged. */
-  public synchronized void handled(Delivery delivery) {
-    handled.add(identity(delivery));
+  public synchronized void rememberHandled(Delivery delivery) {
+    handledIdentities.add(identityOf(delivery));
     empty = false;
   }
 
   /** Remembers that the lane of a message was lost before its handler was called. */
-  synchronized void unseen(InFlightMessage inFlight) {
-    unseen.put(inFlight.delivery.nativeId(), inFlight.attempts.unseenDeliveries() + 1);
+  synchronized void rememberUnseen(InFlightMessage inFlight) {
+    unseenDeliveriesByNativeId.put(
+        inFlight.delivery.nativeId(), inFlight.attempts.unseenDeliveries() + 1);
     empty = false;
   }
 
@@ -49,9 +50,9 @@ public final class EarlierDeliveries {
     if (empty || delivery.attempt() < 2) {
       return false;
     }
-    String identity = identity(delivery);
+    String identity = identityOf(delivery);
     synchronized (this) {
-      return handled.contains(identity);
+      return handledIdentities.contains(identity);
     }
   }
 
@@ -59,19 +60,19 @@ public final class EarlierDeliveries {
    * The broker's id alone may belong to another message too: in a recreated topic, or if a sender
    * uses it again.
    */
-  private static String identity(Delivery delivery) {
+  private static String identityOf(Delivery delivery) {
     long body = new Digest(delivery.topic()).of(delivery.body());
     int rest = Objects.hash(delivery.key(), delivery.headers());
     return delivery.nativeId() + " " + delivery.asReceived().id() + " " + body + " " + rest;
   }
 
   /** How many deliveries of this message never reached the handler; removes the entry. */
-  public int takeUnseen(Delivery delivery) {
+  public int takeUnseenDeliveryCount(Delivery delivery) {
     if (empty || delivery.attempt() < 2) {
       return 0;
     }
     synchronized (this) {
-      Integer deliveries = unseen.remove(delivery.nativeId());
+      Integer deliveries = unseenDeliveriesByNativeId.remove(delivery.nativeId());
       return deliveries == null ? 0 : deliveries;
     }
   }

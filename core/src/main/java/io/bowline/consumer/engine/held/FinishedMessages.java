@@ -15,34 +15,34 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FinishedMessages {
   /** The message that was finished last; each message links to the one finished before it. */
-  private final AtomicReference<@Nullable InFlightMessage> newest = new AtomicReference<>();
+  private final AtomicReference<@Nullable InFlightMessage> lastFinished = new AtomicReference<>();
 
-  private final BlockingQueue<Boolean> bell = new ArrayBlockingQueue<>(1);
+  private final BlockingQueue<Boolean> wakeSignal = new ArrayBlockingQueue<>(1);
 
   /** How many messages the polling thread waits for; 0 if it does not wait. */
-  private volatile int wanted;
+  private volatile int awaitedCount;
 
   /** Adds a message; called once for each. */
   public void add(InFlightMessage inFlight) {
     InFlightMessage before;
     do {
-      before = newest.get();
-      inFlight.finishedBefore = before;
-      inFlight.finishedTogether = before == null ? 1 : before.finishedTogether + 1;
-    } while (!newest.compareAndSet(before, inFlight));
-    int enough = wanted;
-    if (enough > 0 && inFlight.finishedTogether >= enough) {
-      bell.offer(true);
+      before = lastFinished.get();
+      inFlight.finishedListLink = before;
+      inFlight.finishedListLength = before == null ? 1 : before.finishedListLength + 1;
+    } while (!lastFinished.compareAndSet(before, inFlight));
+    int enough = awaitedCount;
+    if (enough > 0 && inFlight.finishedListLength >= enough) {
+      wakeSignal.offer(true);
     }
   }
 
   /** Takes all, the oldest first; {@link InFlightMessage#takeNextFinished} returns the next one. */
   public @Nullable InFlightMessage takeAll() {
-    InFlightMessage taken = newest.get() == null ? null : newest.getAndSet(null);
+    InFlightMessage taken = lastFinished.get() == null ? null : lastFinished.getAndSet(null);
     InFlightMessage oldest = null;
     while (taken != null) {
-      InFlightMessage before = taken.finishedBefore;
-      taken.finishedBefore = oldest;
+      InFlightMessage before = taken.finishedListLink;
+      taken.finishedListLink = oldest;
       oldest = taken;
       taken = before;
     }
@@ -54,18 +54,18 @@ public final class FinishedMessages {
    *
    * @param enough at least 1
    */
-  public @Nullable InFlightMessage await(Machine machine, int enough, Duration longest) {
-    bell.clear();
-    wanted = enough;
+  public @Nullable InFlightMessage awaitAndTakeAll(Machine machine, int enough, Duration longest) {
+    wakeSignal.clear();
+    awaitedCount = enough;
     try {
-      InFlightMessage last = newest.get();
-      if (last == null || last.finishedTogether < enough) {
-        machine.poll(bell, longest);
+      InFlightMessage last = lastFinished.get();
+      if (last == null || last.finishedListLength < enough) {
+        machine.poll(wakeSignal, longest);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } finally {
-      wanted = 0;
+      awaitedCount = 0;
     }
     return takeAll();
   }

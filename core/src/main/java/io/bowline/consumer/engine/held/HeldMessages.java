@@ -12,20 +12,20 @@ import org.jspecify.annotations.Nullable;
 /** The messages that a consumer holds in memory, by lane. Confined to the polling thread. */
 public final class HeldMessages {
   /** The assumed size of a message before any has arrived: 1 MiB. */
-  private static final int FIRST_GUESS = 1 << 20;
+  private static final int INITIAL_SIZE_ESTIMATE_BYTES = 1 << 20;
 
-  /** The most messages that are kept for {@link #takeLeft}. */
-  private static final int MOST_LEFT = 1_000;
+  /** The most messages that are kept for {@link #takeRunningOfRemovedLanes}. */
+  private static final int MAX_RUNNING_OF_REMOVED_LANES = 1_000;
 
-  private final EarlierDeliveries earlier;
-  private final int overhead;
-  private final Function<Integer, LaneMessages> newLane;
+  private final EarlierDeliveries earlierDeliveries;
+  private final int overheadBytesPerMessage;
+  private final Function<Integer, LaneMessages> laneFactory;
   private final Map<Integer, LaneMessages> lanes = new HashMap<>();
-  private final List<InFlightMessage> left = new ArrayList<>();
-  private int messages;
-  private int unsaved;
+  private final List<InFlightMessage> runningOfRemovedLanes = new ArrayList<>();
+  private int messageCount;
+  private int awaitingSaveCount;
   private long bytes;
-  private int largest = FIRST_GUESS;
+  private int largestRecentBytes = INITIAL_SIZE_ESTIMATE_BYTES;
 
   public HeldMessages() {
     this(new EarlierDeliveries(), "", false, 0);
@@ -34,33 +34,37 @@ public final class HeldMessages {
   /**
    * Starts with no message held.
    *
-   * @param overhead the bytes that each message counts besides its content
+   * @param overheadBytesPerMessage the bytes that each message counts besides its content
    */
-  public HeldMessages(EarlierDeliveries earlier, String group, boolean orderPerLane, int overhead) {
-    this.overhead = overhead;
-    this.newLane = lane -> new LaneMessages(lane, group, orderPerLane);
-    this.earlier = earlier;
+  public HeldMessages(
+      EarlierDeliveries earlierDeliveries,
+      String group,
+      boolean orderPerLane,
+      int overheadBytesPerMessage) {
+    this.overheadBytesPerMessage = overheadBytesPerMessage;
+    this.laneFactory = lane -> new LaneMessages(lane, group, orderPerLane);
+    this.earlierDeliveries = earlierDeliveries;
   }
 
   /** The messages of a lane; null if nothing has arrived by it during this assignment. */
-  @Nullable LaneMessages find(int lane) {
+  @Nullable LaneMessages findLane(int lane) {
     return lanes.get(lane);
   }
 
-  public LaneMessages lane(int lane) {
-    return lanes.computeIfAbsent(lane, newLane);
+  public LaneMessages getOrCreateLane(int lane) {
+    return lanes.computeIfAbsent(lane, laneFactory);
   }
 
   /** Removes lanes: their messages no longer count, and no more of them are started. */
-  public List<LaneMessages> remove(Collection<Integer> gone) {
+  public List<LaneMessages> removeLanes(Collection<Integer> gone) {
     List<LaneMessages> removed = new ArrayList<>();
     for (Integer lane : List.copyOf(gone)) {
       LaneMessages ended = lanes.remove(lane);
       if (ended != null) {
         ended.close();
-        unlink(ended);
-        messages -= ended.messages;
-        unsaved -= ended.unsaved;
+        unlinkMessages(ended);
+        messageCount -= ended.messageCount;
+        awaitingSaveCount -= ended.awaitingSaveCount;
         bytes -= ended.bytes;
         removed.add(ended);
       }
@@ -69,35 +73,37 @@ public final class HeldMessages {
   }
 
   /** Unlinks all messages, so that one whose handler hangs does not keep the others in memory. */
-  private void unlink(LaneMessages lane) {
+  private void unlinkMessages(LaneMessages lane) {
     for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = lane.oldest()) {
       lane.remove(inFlight);
-      if (inFlight.steps() == 0 && !inFlight.isControlRecord()) {
-        earlier.unseen(inFlight);
+      if (inFlight.callTransitions() == 0 && !inFlight.isControlRecord()) {
+        earlierDeliveries.rememberUnseen(inFlight);
       }
-      if (inFlight.isRunning() && left.size() < MOST_LEFT) {
-        left.add(inFlight);
+      if (inFlight.isRunning() && runningOfRemovedLanes.size() < MAX_RUNNING_OF_REMOVED_LANES) {
+        runningOfRemovedLanes.add(inFlight);
       }
     }
   }
 
   /** Messages whose handlers were running when their lanes were removed, since the last call. */
-  public List<InFlightMessage> takeLeft() {
-    List<InFlightMessage> taken = List.copyOf(left);
-    left.clear();
+  public List<InFlightMessage> takeRunningOfRemovedLanes() {
+    List<InFlightMessage> taken = List.copyOf(runningOfRemovedLanes);
+    runningOfRemovedLanes.clear();
     return taken;
   }
 
   /** The lanes with messages in memory. */
-  public Collection<LaneMessages> all() {
+  public Collection<LaneMessages> allLanes() {
     return lanes.values();
   }
 
   /** A copy of the messages, lane by lane and the oldest first. */
-  public List<InFlightMessage> list() {
-    List<InFlightMessage> all = new ArrayList<>(messages);
+  public List<InFlightMessage> listMessages() {
+    List<InFlightMessage> all = new ArrayList<>(messageCount);
     for (LaneMessages lane : lanes.values()) {
-      for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = inFlight.next) {
+      for (InFlightMessage inFlight = lane.oldest();
+          inFlight != null;
+          inFlight = inFlight.nextInLane) {
         all.add(inFlight);
       }
     }
@@ -105,24 +111,24 @@ public final class HeldMessages {
   }
 
   /** Starts no more messages of any lane; they still count until their lanes are removed. */
-  public List<LaneMessages> close() {
+  public List<LaneMessages> closeAllLanes() {
     lanes.values().forEach(LaneMessages::close);
     return List.copyOf(lanes.values());
   }
 
-  public Collection<Integer> lanes() {
+  public Collection<Integer> laneNumbers() {
     return lanes.keySet();
   }
 
-  public void arrived(InFlightMessage inFlight) {
-    int size = Math.max(0, inFlight.delivery.size()) + overhead;
-    inFlight.size = size;
-    largest = largest(largest, size);
-    inFlight.lane.largest = largest(inFlight.lane.largest, size);
+  public void addArrived(InFlightMessage inFlight) {
+    int size = Math.max(0, inFlight.delivery.size()) + overheadBytesPerMessage;
+    inFlight.sizeBytes = size;
+    largestRecentBytes = decayingMaximum(largestRecentBytes, size);
+    inFlight.lane.largestRecentBytes = decayingMaximum(inFlight.lane.largestRecentBytes, size);
     inFlight.lane.add(inFlight);
-    inFlight.lane.messages++;
+    inFlight.lane.messageCount++;
     inFlight.lane.bytes += size;
-    messages++;
+    messageCount++;
     bytes += size;
   }
 
@@ -130,45 +136,48 @@ public final class HeldMessages {
    * Updates the size of the largest recent message. It decays, so that a large message is forgotten
    * within some hundred smaller ones.
    */
-  private static int largest(int before, int size) {
+  private static int decayingMaximum(int before, int size) {
     return Math.max(Math.max(1, size), before - before / 64);
   }
 
   /** A message is finished, and stays until the gap store has saved that. */
-  public void awaitsSave(InFlightMessage inFlight) {
+  public void markAwaitingSave(InFlightMessage inFlight) {
     if (lanes.get(inFlight.lane.lane) == inFlight.lane) {
-      inFlight.lane.unsaved++;
-      unsaved++;
+      inFlight.lane.awaitingSaveCount++;
+      awaitingSaveCount++;
     }
   }
 
   /** The lanes with finished messages that wait for the gap store. */
   public List<Integer> unsavedLanes() {
-    return all().stream().filter(lane -> lane.unsaved > 0).map(lane -> lane.lane).toList();
+    return allLanes().stream()
+        .filter(lane -> lane.awaitingSaveCount > 0)
+        .map(lane -> lane.lane)
+        .toList();
   }
 
   /** The messages that are still work for handlers. */
-  public int unfinished() {
-    return messages - unsaved;
+  public int unfinishedCount() {
+    return messageCount - awaitingSaveCount;
   }
 
-  public void settled(InFlightMessage inFlight) {
+  public void removeSettled(InFlightMessage inFlight) {
     if (lanes.get(inFlight.lane.lane) == inFlight.lane) {
-      int size = inFlight.size;
+      int size = inFlight.sizeBytes;
       inFlight.lane.remove(inFlight);
-      inFlight.lane.messages--;
+      inFlight.lane.messageCount--;
       inFlight.lane.bytes -= size;
-      messages--;
-      if (inFlight.lane.unsaved > 0) {
-        inFlight.lane.unsaved--;
-        unsaved--;
+      messageCount--;
+      if (inFlight.lane.awaitingSaveCount > 0) {
+        inFlight.lane.awaitingSaveCount--;
+        awaitingSaveCount--;
       }
       bytes -= size;
     }
   }
 
-  public int messages() {
-    return messages;
+  public int messageCount() {
+    return messageCount;
   }
 
   public long bytes() {
@@ -176,7 +185,7 @@ public final class HeldMessages {
   }
 
   /** The size of the largest recent message of any lane; a guess at first. */
-  int largest() {
-    return largest;
+  int largestRecentBytes() {
+    return largestRecentBytes;
   }
 }

@@ -20,7 +20,7 @@ public final class InFlightMessage {
   /** Where a message comes from, and so who settles it: a subscription, or a lease of a store. */
   public interface Source {
     /** The message has its {@link Ending}. Called once, on any thread. */
-    void finished(InFlightMessage message);
+    void onFinished(InFlightMessage message);
 
     /** Whether a broker delivers the message again if it is not acknowledged. */
     default boolean isBroker() {
@@ -31,7 +31,7 @@ public final class InFlightMessage {
   /**
    * Whether work on the message has started and not ended; its lane counts it as running meanwhile.
    */
-  private boolean begun;
+  private boolean workInProgress;
 
   /** How the message has ended; null until it is finished. */
   private @Nullable Ending ending;
@@ -43,7 +43,7 @@ public final class InFlightMessage {
   public boolean outOfTurn;
 
   /** The decision of the load shedder. */
-  public Shedding shedding = Shedding.NOT_YET;
+  public Shedding shedDecision = Shedding.NOT_YET;
 
   /** Whether a message is diverted. */
   public enum Shedding {
@@ -59,28 +59,28 @@ public final class InFlightMessage {
   public boolean acknowledged;
 
   /** When the message arrived, by {@link System#nanoTime}; set only if there are metrics. */
-  public long arrived;
+  public long arrivalNanos;
 
   /** Counts starts and ends of handler calls: odd while one runs. */
-  private volatile int steps;
+  private volatile int callTransitions;
 
   /**
    * The link in the list of finished messages: to the message finished before this one, or, once
    * the list was taken, to the one finished after it.
    */
-  @Nullable InFlightMessage finishedBefore;
+  @Nullable InFlightMessage finishedListLink;
 
-  int finishedTogether;
+  int finishedListLength;
 
   /** The older and the newer message of its lane; confined to the polling thread. */
-  @Nullable InFlightMessage previous;
+  @Nullable InFlightMessage previousInLane;
 
-  public @Nullable InFlightMessage next;
+  public @Nullable InFlightMessage nextInLane;
 
-  boolean listed;
+  boolean linkedInLane;
 
-  int size;
-  long number;
+  int sizeBytes;
+  long arrivalNumber;
 
   public InFlightMessage(Delivery delivery, LaneMessages lane, Received message, Source source) {
     this.delivery = delivery;
@@ -90,13 +90,13 @@ public final class InFlightMessage {
   }
 
   /** Records that a call of the handler starts or ends for this message. */
-  public void step() {
-    int next = steps + 1; // only one thread at a time works on a message
-    steps = next;
+  public void toggleRunning() {
+    int next = callTransitions + 1; // only one thread at a time works on a message
+    callTransitions = next;
   }
 
-  public int steps() {
-    return steps;
+  public int callTransitions() {
+    return callTransitions;
   }
 
   /**
@@ -109,33 +109,33 @@ public final class InFlightMessage {
 
   /** Whether the handler is running for this message. */
   public boolean isRunning() {
-    return steps % 2 != 0;
+    return callTransitions % 2 != 0;
   }
 
   /** Starts work on the message; false if its lane is no longer assigned. */
-  public boolean begin() {
-    begun = lane.begin();
-    return begun;
+  public boolean tryBeginWork() {
+    workInProgress = lane.tryBeginWork();
+    return workInProgress;
   }
 
-  public boolean hasBegun() {
-    return begun;
+  public boolean isWorkInProgress() {
+    return workInProgress;
   }
 
   /** Ends work on the message for now, without finishing it. */
-  public void end() {
-    if (begun) {
-      begun = false;
-      lane.end();
+  public void endWork() {
+    if (workInProgress) {
+      workInProgress = false;
+      lane.endWork();
     }
   }
 
   /** Resets the message's state after the engine failed while working on it. */
-  public void restored() {
+  public void resetAfterEngineFailure() {
     if (isRunning()) {
-      step();
+      toggleRunning();
     }
-    end();
+    endWork();
   }
 
   /** Reports to the message's source that nothing more is to be done with it. */
@@ -143,13 +143,13 @@ public final class InFlightMessage {
     if (ending == null) {
       ending = how;
       try {
-        source.finished(this);
+        source.onFinished(this);
       } catch (Throwable unreported) {
         ending = null; // so that the message is worked on again
         throw unreported;
       }
     }
-    end();
+    endWork();
   }
 
   /** How the message has ended; null until it is finished. */
@@ -165,13 +165,13 @@ public final class InFlightMessage {
    * The message for the next call of the handler, with the attempts that the broker and this
    * consumer have counted.
    */
-  public Received attempt() {
-    return message.atAttempt(attempts.next(delivery.attempt()));
+  public Received atNextAttempt() {
+    return message.atAttempt(attempts.nextAttemptNumber(delivery.attempt()));
   }
 
   /** The message at the attempt that failed last. */
-  public Received lastAttempt() {
-    return message.atAttempt(attempts.last(delivery.attempt()));
+  public Received atLastAttempt() {
+    return message.atAttempt(attempts.lastAttemptNumber(delivery.attempt()));
   }
 
   /**
@@ -179,13 +179,13 @@ public final class InFlightMessage {
    * others in memory.
    */
   public @Nullable InFlightMessage takeNextFinished() {
-    InFlightMessage after = finishedBefore;
-    finishedBefore = null;
+    InFlightMessage after = finishedListLink;
+    finishedListLink = null;
     return after;
   }
 
   /** Whether the message has ended as a copy on the dead-letter topic or the parking topic. */
-  public boolean isSetAside() {
+  public boolean isDeadLetteredOrShed() {
     return ending == Ending.DEAD_LETTERED || ending == Ending.KEY_PARKED || ending == Ending.SHED;
   }
 
@@ -195,19 +195,19 @@ public final class InFlightMessage {
   }
 
   /** The message's position among the arrivals of its lane's assignment, from 1. */
-  public long number() {
-    return number;
+  public long arrivalNumber() {
+    return arrivalNumber;
   }
 
   /** The size of the message, as it was counted at its arrival. */
-  public int size() {
-    return size;
+  public int sizeBytes() {
+    return sizeBytes;
   }
 
   /** The message with its place, for logs. */
-  public String about() {
+  public String describeForLog() {
     return "Message "
-        + UserText.escaped(message.id())
+        + UserText.escape(message.id())
         + " of "
         + message.topic()
         + " lane "
@@ -223,6 +223,6 @@ public final class InFlightMessage {
    * message needs no order.
    */
   @Nullable String queueKey() {
-    return lane.commonKey != null ? lane.commonKey : delivery.orderKey();
+    return lane.sharedQueueKey != null ? lane.sharedQueueKey : delivery.orderKey();
   }
 }

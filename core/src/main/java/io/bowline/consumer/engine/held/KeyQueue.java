@@ -18,19 +18,19 @@ public final class KeyQueue {
   boolean paused;
 
   /** Whether messages were deferred: these stand behind the front, in the order of arrival. */
-  boolean disordered;
+  boolean hasDeferredMessages;
 
   /** Whether every message was deferred, so that a new arrival is processed at once. */
-  boolean waitsForOthers;
+  boolean allMessagesDeferred;
 
   /** Counts pauses, so that the timer of an earlier one has no effect. */
-  private int pauses;
+  private int pauseCount;
 
   /**
    * The number of the first pause since all messages were deferred, whose timer retries them; 0 if
    * there was none.
    */
-  private int retryPause;
+  private int retryPauseNumber;
 
   /** Whether the timer for the deferred messages expired while new arrivals were processed. */
   private boolean retryDue;
@@ -39,7 +39,7 @@ public final class KeyQueue {
   public int length;
 
   /** Whether the last call for this key failed; written by its owner, as is the next field. */
-  private boolean failing;
+  private boolean lastCallFailed;
 
   /** Whether the queue's present run counts against the share of handlers for failing keys. */
   public boolean takenAsFailing;
@@ -48,19 +48,19 @@ public final class KeyQueue {
    * The queue's place in the wait queue of the gate, which it keeps until it is admitted; 0 if it
    * has none.
    */
-  public long place;
+  public long placeAtGate;
 
   /**
    * Whether many later messages of the lane were acknowledged before this queue's first one, when
    * its owning thread last took one; only for that thread.
    */
-  boolean overtaken;
+  boolean frontWasOvertaken;
 
   /**
    * The lane in which this queue runs before the others to catch up; null if it does not. Only for
    * its owning thread.
    */
-  private @Nullable LaneMessages catchesUpIn;
+  private @Nullable LaneMessages catchUpLane;
 
   /**
    * The lane of the queue's newest message, with which the queue is scheduled. Any thread may read
@@ -74,38 +74,38 @@ public final class KeyQueue {
   }
 
   /** A call for this key has ended, here or before its messages were stored. */
-  public void callEnded(boolean succeeded) {
-    failing = !succeeded;
+  public void onCallEnded(boolean succeeded) {
+    lastCallFailed = !succeeded;
   }
 
   /** The message that failed has left this queue. */
   public void clearFailure() {
-    failing = false;
+    lastCallFailed = false;
   }
 
   boolean isFailing() {
-    return failing;
+    return lastCallFailed;
   }
 
   /** Counts this queue among the keys that go first in this lane, until {@link #endCatchingUp}. */
-  void catchUp(LaneMessages in) {
-    catchesUpIn = in;
-    in.catchingUp.incrementAndGet();
+  void beginCatchingUp(LaneMessages in) {
+    catchUpLane = in;
+    in.catchingUpKeyCount.incrementAndGet();
   }
 
-  boolean catchesUp() {
-    return catchesUpIn != null;
+  boolean isCatchingUp() {
+    return catchUpLane != null;
   }
 
   void endCatchingUp() {
-    if (catchesUpIn != null) {
-      catchesUpIn.catchingUp.decrementAndGet();
-      catchesUpIn = null;
+    if (catchUpLane != null) {
+      catchUpLane.catchingUpKeyCount.decrementAndGet();
+      catchUpLane = null;
     }
   }
 
   /** Drops messages of revoked assignments, except the front, which may be running. */
-  void dropStale() {
+  void dropRevokedMessages() {
     InFlightMessage front = messages.peek();
     messages.removeIf(inFlight -> inFlight != front && !inFlight.lane.isOpen());
   }
@@ -115,10 +115,10 @@ public final class KeyQueue {
    *
    * @return false if there is none: then the first deferred message is the front
    */
-  boolean letPass() {
+  boolean tryDeferFront() {
     InFlightMessage front = messages.remove();
     front.outOfTurn = true;
-    disordered = true;
+    hasDeferredMessages = true;
     Deque<InFlightMessage> passed = new ArrayDeque<>();
     while (!messages.isEmpty() && messages.element().outOfTurn) {
       passed.add(messages.remove());
@@ -131,7 +131,7 @@ public final class KeyQueue {
     if (fresh != null) {
       messages.addFirst(fresh);
     }
-    waitsForOthers = fresh == null;
+    allMessagesDeferred = fresh == null;
     return fresh != null;
   }
 
@@ -139,11 +139,11 @@ public final class KeyQueue {
    * Whether the message that was just added must be processed at once, since all others were
    * deferred.
    */
-  boolean isWokenByNewest() {
-    if (!waitsForOthers || !paused) {
+  boolean tryPromoteNewest() {
+    if (!allMessagesDeferred || !paused) {
       return false;
     }
-    waitsForOthers = false;
+    allMessagesDeferred = false;
     messages.addFirst(messages.removeLast());
     return true;
   }
@@ -152,12 +152,12 @@ public final class KeyQueue {
    * Whether the queue continues instead of pausing, although all its messages were deferred: with
    * one that arrived since, or with all of them because their back-off is over.
    */
-  boolean continuesAtOnce() {
-    if (!waitsForOthers) {
+  boolean tryContinueWithoutPause() {
+    if (!allMessagesDeferred) {
       return false;
     }
     if (retryDue) {
-      anew();
+      clearDeferrals();
       return true;
     }
     for (Iterator<InFlightMessage> all = messages.iterator(); all.hasNext(); ) {
@@ -165,7 +165,7 @@ public final class KeyQueue {
       if (!inFlight.outOfTurn) {
         all.remove();
         messages.addFirst(inFlight);
-        waitsForOthers = false;
+        allMessagesDeferred = false;
         return true;
       }
     }
@@ -174,11 +174,11 @@ public final class KeyQueue {
 
   /** Returns the number of the pause that begins. */
   int pause() {
-    pauses++;
-    if (waitsForOthers && retryPause == 0) {
-      retryPause = pauses;
+    pauseCount++;
+    if (allMessagesDeferred && retryPauseNumber == 0) {
+      retryPauseNumber = pauseCount;
     }
-    return pauses;
+    return pauseCount;
   }
 
   /**
@@ -187,10 +187,10 @@ public final class KeyQueue {
    * @return whether the queue must run now
    */
   boolean resume(int pause) {
-    boolean retries = pause == retryPause;
-    if (paused && (pause == pauses || (retries && waitsForOthers))) {
+    boolean retries = pause == retryPauseNumber;
+    if (paused && (pause == pauseCount || (retries && allMessagesDeferred))) {
       paused = false;
-      anew();
+      clearDeferrals();
       return true;
     }
     retryDue |= retries;
@@ -198,18 +198,18 @@ public final class KeyQueue {
   }
 
   /** Ends all deferrals, since the front is done or is retried. */
-  void anew() {
-    if (disordered) {
-      disordered = false;
-      waitsForOthers = false;
-      retryPause = 0;
+  void clearDeferrals() {
+    if (hasDeferredMessages) {
+      hasDeferredMessages = false;
+      allMessagesDeferred = false;
+      retryPauseNumber = 0;
       retryDue = false;
       messages.forEach(inFlight -> inFlight.outOfTurn = false);
     }
   }
 
   /** Whether the front waits for an attempt that will never start, since its lane was revoked. */
-  boolean waitsForRevoked() {
+  boolean isPausedOnRevokedMessage() {
     InFlightMessage front = messages.peek();
     return paused && front != null && !front.lane.isOpen();
   }

@@ -16,17 +16,17 @@ import org.jspecify.annotations.Nullable;
  * key, such messages of a lane share a queue. It has no threads and no clock. Thread-safe.
  */
 public final class KeyScheduler {
-  private final Map<String, KeyQueue> queues = new HashMap<>();
+  private final Map<String, KeyQueue> queuesByKey = new HashMap<>();
   private final ReentrantLock lock = new ReentrantLock();
-  private final int most;
+  private final int maxBatchSize;
 
   /**
    * Creates a scheduler without messages.
    *
-   * @param most the most messages of a batch; 1 for no batches
+   * @param maxBatchSize the most messages of a batch; 1 for no batches
    */
-  public KeyScheduler(int most) {
-    this.most = most;
+  public KeyScheduler(int maxBatchSize) {
+    this.maxBatchSize = maxBatchSize;
   }
 
   /**
@@ -54,17 +54,17 @@ public final class KeyScheduler {
     }
     lock.lock();
     try {
-      KeyQueue queue = queues.get(key);
+      KeyQueue queue = queuesByKey.get(key);
       boolean idle = queue == null;
       if (queue == null) {
         queue = new KeyQueue(key, inFlight.lane);
-        queues.put(key, queue);
+        queuesByKey.put(key, queue);
       } else if (!queue.messages.isEmpty() && queue.messages.getLast().lane != inFlight.lane) {
-        queue.dropStale();
+        queue.dropRevokedMessages();
       }
       queue.lane = inFlight.lane;
       queue.messages.add(inFlight);
-      boolean woken = queue.waitsForRevoked() || queue.isWokenByNewest();
+      boolean woken = queue.isPausedOnRevokedMessage() || queue.tryPromoteNewest();
       if (woken) {
         queue.paused = false;
       }
@@ -77,17 +77,17 @@ public final class KeyScheduler {
   private Optional<KeyQueue> addUnkeyed(InFlightMessage inFlight) {
     KeyQueue fresh = new KeyQueue(null, inFlight.lane);
     fresh.messages.add(inFlight);
-    if (most == 1) {
+    if (maxBatchSize == 1) {
       return Optional.of(fresh);
     }
     lock.lock();
     try {
-      KeyQueue gathering = inFlight.lane.gathering;
-      if (gathering != null && gathering.messages.size() < most) {
+      KeyQueue gathering = inFlight.lane.unkeyedBatchQueue;
+      if (gathering != null && gathering.messages.size() < maxBatchSize) {
         gathering.messages.add(inFlight);
         return Optional.empty();
       }
-      inFlight.lane.gathering = fresh;
+      inFlight.lane.unkeyedBatchQueue = fresh;
       return Optional.of(fresh);
     } finally {
       lock.unlock();
@@ -99,7 +99,7 @@ public final class KeyScheduler {
    *
    * @param turns the lane in whose turns it runs
    */
-  public KeyQueue apart(List<InFlightMessage> messages, LaneMessages turns) {
+  public KeyQueue createDetachedQueue(List<InFlightMessage> messages, LaneMessages turns) {
     KeyQueue queue = new KeyQueue(null, turns);
     queue.messages.addAll(messages);
     return queue;
@@ -109,13 +109,13 @@ public final class KeyScheduler {
    * The first messages of a queue that came by the lane of its front; they stay in it. The front is
    * included whatever the limits.
    */
-  public List<InFlightMessage> first(KeyQueue queue, int most, long bytes) {
+  public List<InFlightMessage> peekFirstMessages(KeyQueue queue, int most, long bytes) {
     lock.lock();
     try {
       List<InFlightMessage> first = new ArrayList<>();
       long left = bytes;
       for (InFlightMessage inFlight : queue.messages) {
-        left -= inFlight.size;
+        left -= inFlight.sizeBytes;
         if (!first.isEmpty()
             && (first.size() >= most || left < 0 || inFlight.lane != first.get(0).lane)) {
           break;
@@ -137,7 +137,7 @@ public final class KeyScheduler {
     try {
       queue.paused = true;
       queue.endCatchingUp();
-      if (queue.waitsForRevoked() || queue.continuesAtOnce()) {
+      if (queue.isPausedOnRevokedMessage() || queue.tryContinueWithoutPause()) {
         queue.paused = false;
         return OptionalInt.empty();
       }
@@ -163,10 +163,10 @@ public final class KeyScheduler {
    *
    * @return false if there is none, or with batches: then the front must wait
    */
-  public boolean letPass(KeyQueue queue) {
+  public boolean tryDeferFront(KeyQueue queue) {
     lock.lock();
     try {
-      return most == 1 && queue.letPass();
+      return maxBatchSize == 1 && queue.tryDeferFront();
     } finally {
       lock.unlock();
     }
@@ -186,13 +186,13 @@ public final class KeyScheduler {
    * Removes the front and the finished messages behind it; returns the next message as {@link
    * #front} does.
    */
-  public @Nullable InFlightMessage next(KeyQueue queue) {
+  public @Nullable InFlightMessage advanceToNextMessage(KeyQueue queue) {
     lock.lock();
     try {
       do {
         queue.messages.remove();
       } while (!queue.messages.isEmpty() && queue.messages.element().isDone());
-      queue.anew();
+      queue.clearDeferrals();
       return frontOf(queue);
     } finally {
       lock.unlock();
@@ -202,36 +202,37 @@ public final class KeyScheduler {
   private @Nullable InFlightMessage frontOf(KeyQueue queue) {
     InFlightMessage front = queue.messages.peek();
     queue.length = queue.messages.size();
-    queue.overtaken = front != null && front.lane.hasOvertaken(front);
+    queue.frontWasOvertaken = front != null && front.lane.hasOvertaken(front);
     if (front == null) {
       queue.endCatchingUp();
     }
     if (front == null && queue.key != null) {
-      queues.remove(queue.key);
+      queuesByKey.remove(queue.key);
     }
-    if (front != null && front.lane.gathering == queue) {
-      front.lane.gathering = null; // messages that arrive from now on are too late for this batch
+    if (front != null && front.lane.unkeyedBatchQueue == queue) {
+      front.lane.unkeyedBatchQueue =
+          null; // messages that arrive from now on are too late for this batch
     }
     return front;
   }
 
   /** Removes the front, which is done. */
-  public void done(KeyQueue queue) {
+  public void removeFront(KeyQueue queue) {
     lock.lock();
     try {
       queue.messages.remove();
-      queue.anew();
+      queue.clearDeferrals();
     } finally {
       lock.unlock();
     }
   }
 
   /** Resets a queue after an internal failure; returns its front, if it has one. */
-  public @Nullable InFlightMessage restored(KeyQueue queue) {
+  public @Nullable InFlightMessage resetAfterEngineFailure(KeyQueue queue) {
     lock.lock();
     try {
       queue.paused = false;
-      queue.waitsForOthers = false;
+      queue.allMessagesDeferred = false;
       return queue.messages.peek();
     } finally {
       lock.unlock();

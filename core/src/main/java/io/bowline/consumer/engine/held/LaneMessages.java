@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LaneMessages {
   /** A message is overtaken once this many later ones were acknowledged before it. */
-  private static final int OVERTAKEN_BY = 100;
+  private static final int OVERTAKEN_THRESHOLD_MESSAGES = 100;
 
   public final int lane;
 
@@ -24,74 +24,74 @@ public final class LaneMessages {
    * The key of the one queue that all messages of the lane share; null unless the lane is ordered
    * as a whole.
    */
-  final @Nullable String commonKey;
+  final @Nullable String sharedQueueKey;
 
   /**
    * How many messages have arrived and are not acknowledged. Like {@code bytes}, it is confined to
    * the polling thread.
    */
-  public int messages;
+  public int messageCount;
 
   long bytes;
 
   /** How many held messages are finished, and wait for the gap store. */
-  int unsaved;
+  int awaitingSaveCount;
 
   private @Nullable InFlightMessage oldest;
   private @Nullable InFlightMessage newest;
-  private long taken;
+  private long arrivalCount;
 
   /** Collects messages without a key for a batch; guarded by the scheduler's lock. */
-  public @Nullable KeyQueue gathering;
+  public @Nullable KeyQueue unkeyedBatchQueue;
 
   /** The queues that wait for a handler; guarded by the lock of {@code ReadyKeys}. */
-  public final Deque<KeyQueue> ready = new ArrayDeque<>();
+  public final Deque<KeyQueue> readyQueues = new ArrayDeque<>();
 
-  /** The waiting queues of keys whose last call failed; guarded like {@link #ready}. */
+  /** The waiting queues of keys whose last call failed; guarded like {@link #readyQueues}. */
   public final Deque<KeyQueue> readyAfterFailure = new ArrayDeque<>(1);
 
-  /** How many queues are {@link #ready}. */
-  public final AtomicInteger readyKeys = new AtomicInteger();
+  /** How many queues are {@link #readyQueues}. */
+  public final AtomicInteger readyQueueCount = new AtomicInteger();
 
-  /** How many keys of the lane {@linkplain KeyQueue#catchUp catch up}. */
-  final AtomicInteger catchingUp = new AtomicInteger();
+  /** How many keys of the lane {@linkplain KeyQueue#beginCatchingUp catch up}. */
+  final AtomicInteger catchingUpKeyCount = new AtomicInteger();
 
   /**
    * How often keys that catch up have gone first since another key ran; guarded like {@link
-   * #ready}.
+   * #readyQueues}.
    */
-  int firstInARow;
+  int consecutiveCatchUps;
 
   /** How many queues wait at the gate, without those of failing keys. */
   public final AtomicInteger gatedKeys = new AtomicInteger();
 
   /** The size of the lane's largest recent message; 0 before the first one. */
-  int largest;
+  int largestRecentBytes;
 
   /**
    * How many more messages the lane may take; set by {@link LaneRooms}, as are the next two fields.
    */
-  int room;
+  int roomForMessages;
 
   /**
    * Whether the lane's share of the memory was used up at some time since the last check of health.
    */
-  public boolean full;
+  public boolean wasFull;
 
   /** Whether the lane had no room at some time since this flag was last reset. */
   boolean wasPaused;
 
   /** How many messages had arrived before the last seal of a growth; 0 without one. */
-  private volatile long sealedAfter;
+  private volatile long arrivalsBeforeSeal;
 
   private volatile boolean open = true;
-  private final AtomicInteger running = new AtomicInteger();
+  private final AtomicInteger runningCount = new AtomicInteger();
 
   /**
-   * The lane of which this is a {@link #part}, and which counts its running messages too; null if
-   * this is a whole lane.
+   * The lane of which this is a {@link #createClosablePart}, and which counts its running messages
+   * too; null if this is a whole lane.
    */
-  private final @Nullable LaneMessages whole;
+  private final @Nullable LaneMessages wholeLane;
 
   /** A lane that no log line names, and that is ordered by key. */
   public LaneMessages(int lane) {
@@ -107,52 +107,52 @@ public final class LaneMessages {
     this(lane, group, ordered, null);
   }
 
-  private LaneMessages(int lane, String group, boolean ordered, @Nullable LaneMessages whole) {
-    this.commonKey = ordered ? "lane " + lane : null;
+  private LaneMessages(int lane, String group, boolean ordered, @Nullable LaneMessages wholeLane) {
+    this.sharedQueueKey = ordered ? "lane " + lane : null;
     this.lane = lane;
     this.group = group;
-    this.whole = whole;
+    this.wholeLane = wholeLane;
   }
 
   /** A part of this lane that can be closed alone: one leased key of the retry store. */
-  public LaneMessages part() {
+  public LaneMessages createClosablePart() {
     return new LaneMessages(lane, group, false, this);
   }
 
   /** Adds a message. As all methods about order, it is confined to the polling thread. */
   void add(InFlightMessage inFlight) {
     InFlightMessage before = newest;
-    inFlight.number = ++taken;
-    inFlight.listed = true;
-    inFlight.previous = before;
+    inFlight.arrivalNumber = ++arrivalCount;
+    inFlight.linkedInLane = true;
+    inFlight.previousInLane = before;
     if (before == null) {
       oldest = inFlight;
     } else {
-      before.next = inFlight;
+      before.nextInLane = inFlight;
     }
     newest = inFlight;
   }
 
   /** Removes a message; does nothing if it was removed before. */
   void remove(InFlightMessage inFlight) {
-    if (!inFlight.listed) {
+    if (!inFlight.linkedInLane) {
       return;
     }
-    inFlight.listed = false;
-    InFlightMessage before = inFlight.previous;
-    InFlightMessage after = inFlight.next;
+    inFlight.linkedInLane = false;
+    InFlightMessage before = inFlight.previousInLane;
+    InFlightMessage after = inFlight.nextInLane;
     if (before == null) {
       oldest = after;
     } else {
-      before.next = after;
+      before.nextInLane = after;
     }
     if (after == null) {
       newest = before;
     } else {
-      after.previous = before;
+      after.previousInLane = before;
     }
-    inFlight.previous = null;
-    inFlight.next = null;
+    inFlight.previousInLane = null;
+    inFlight.nextInLane = null;
   }
 
   /** The oldest message that is not acknowledged. */
@@ -161,8 +161,8 @@ public final class LaneMessages {
   }
 
   /** How many messages arrived after this one. */
-  public long takenAfter(InFlightMessage inFlight) {
-    return taken - inFlight.number;
+  public long arrivalsAfter(InFlightMessage inFlight) {
+    return arrivalCount - inFlight.arrivalNumber;
   }
 
   /**
@@ -170,44 +170,44 @@ public final class LaneMessages {
    * an answer that is slightly out of date.
    */
   boolean hasOvertaken(InFlightMessage inFlight) {
-    return taken - messages - inFlight.number >= OVERTAKEN_BY;
+    return arrivalCount - messageCount - inFlight.arrivalNumber >= OVERTAKEN_THRESHOLD_MESSAGES;
   }
 
   /** Starts work on a message; false if the lane is no longer assigned. */
-  public boolean begin() {
-    count(1);
+  public boolean tryBeginWork() {
+    addToRunningCount(1);
     if (open) {
       return true;
     }
-    count(-1);
+    addToRunningCount(-1);
     return false;
   }
 
-  /** Prolongs work that has begun until one more {@link #end}, also if the lane is closed. */
-  void retain() {
-    count(1);
+  /** Prolongs work that has begun until one more {@link #endWork}, also if the lane is closed. */
+  void prolongWork() {
+    addToRunningCount(1);
   }
 
-  private void count(int change) {
-    if (whole != null) {
-      whole.running.addAndGet(change);
+  private void addToRunningCount(int change) {
+    if (wholeLane != null) {
+      wholeLane.runningCount.addAndGet(change);
     }
-    running.addAndGet(change);
+    runningCount.addAndGet(change);
   }
 
   /** Ends work on a message, after its result was passed to the polling thread. */
-  public void end() {
-    count(-1);
+  public void endWork() {
+    addToRunningCount(-1);
   }
 
   /** A seal has arrived: new lanes wait until all messages before it are acknowledged. */
-  public void sealed() {
-    sealedAfter = taken;
+  public void onSealArrived() {
+    arrivalsBeforeSeal = arrivalCount;
   }
 
   /** Whether this message came before a seal. */
   public boolean holdsUpNewLanes(InFlightMessage inFlight) {
-    return sealedAfter > 0 && inFlight.number <= sealedAfter;
+    return arrivalsBeforeSeal > 0 && inFlight.arrivalNumber <= arrivalsBeforeSeal;
   }
 
   /** Starts no more messages. */
@@ -219,8 +219,8 @@ public final class LaneMessages {
     return open;
   }
 
-  public int running() {
-    return running.get();
+  public int runningCount() {
+    return runningCount.get();
   }
 
   /**
@@ -228,16 +228,16 @@ public final class LaneMessages {
    * should wait behind, and are not counted.
    */
   public int waitingKeys() {
-    return readyKeys.get() + gatedKeys.get();
+    return readyQueueCount.get() + gatedKeys.get();
   }
 
   /** How many messages have arrived. */
-  public long arrivals() {
-    return taken;
+  public long arrivalCount() {
+    return arrivalCount;
   }
 
   /** How many messages of these lanes are being worked on. */
-  public static int running(Collection<LaneMessages> lanes) {
-    return lanes.stream().mapToInt(lane -> lane.running()).sum();
+  public static int runningCount(Collection<LaneMessages> lanes) {
+    return lanes.stream().mapToInt(lane -> lane.runningCount()).sum();
   }
 }

@@ -12,55 +12,57 @@ import java.util.function.IntUnaryOperator;
  */
 public final class LaneRooms implements IntUnaryOperator {
   /** The most messages of one poll. */
-  private static final int MAX_POLL = 500;
+  private static final int MAX_POLL_MESSAGES = 500;
 
   /** What all lanes together read ahead while handlers have work; more would only cost memory. */
-  private static final int READ_AHEAD = 1_000;
+  private static final int READ_AHEAD_MESSAGES = 1_000;
 
   /** The least that one lane reads ahead, however many there are. */
-  private static final int LEAST_READ_AHEAD = 16;
+  private static final int MIN_READ_AHEAD_PER_LANE = 16;
 
-  private final HeldMessages held;
+  private final HeldMessages heldMessages;
   private final int maxMessages;
 
   private final int concurrency;
   private final int readAhead;
-  private final MemoryShares messages;
+  private final MemoryShares messageShares;
 
   /** All lanes as one, for a transport that cannot pause a lane alone. */
-  private final LaneMessages whole = new LaneMessages(0);
+  private final LaneMessages allLanesCombined = new LaneMessages(0);
 
   /** Stands for every lane by which nothing has arrived yet. */
-  private final LaneMessages fresh = new LaneMessages(0);
+  private final LaneMessages laneWithoutArrivals = new LaneMessages(0);
 
   private long maxBytes;
 
   /** The limit of all lanes together, which is above {@link #maxBytes} after that has fallen. */
-  private long totalBytes;
+  private long effectiveMaxBytes;
 
-  private MemoryShares bytes;
+  private MemoryShares byteShares;
   private int busyLanes;
-  private int running;
-  private int total;
-  private int openLanes;
-  private int untilRoom;
-  private boolean ranDry;
-  private boolean searching;
+  private int runningCalls;
+  private int totalRoom;
+  private int lanesWithRoom;
+  private int messagesUntilRoom;
+  private boolean pausedLaneRanEmpty;
+  private boolean readsAheadForProbe;
 
   /**
    * Creates the flow control of one subscription.
    *
    * @param batch the most messages of one call of the handler
    */
-  public LaneRooms(HeldMessages held, int maxMessages, long maxBytes, int concurrency, int batch) {
-    this.held = held;
+  public LaneRooms(
+      HeldMessages heldMessages, int maxMessages, long maxBytes, int concurrency, int batch) {
+    this.heldMessages = heldMessages;
     this.maxMessages = maxMessages;
     this.maxBytes = maxBytes;
-    this.totalBytes = maxBytes;
+    this.effectiveMaxBytes = maxBytes;
     this.concurrency = concurrency;
-    this.readAhead = (int) Math.min(maxMessages, Math.max(READ_AHEAD, 2L * concurrency * batch));
-    this.messages = new MemoryShares(maxMessages);
-    this.bytes = new MemoryShares(maxBytes);
+    this.readAhead =
+        (int) Math.min(maxMessages, Math.max(READ_AHEAD_MESSAGES, 2L * concurrency * batch));
+    this.messageShares = new MemoryShares(maxMessages);
+    this.byteShares = new MemoryShares(maxBytes);
   }
 
   /**
@@ -68,16 +70,17 @@ public final class LaneRooms implements IntUnaryOperator {
    * limit cannot be taken back, and must not cost the other lanes their reserves.
    */
   public void limitBytes(long most) {
-    totalBytes = Math.max(most, Math.min(totalBytes, held.bytes() + most / 2));
+    effectiveMaxBytes =
+        Math.max(most, Math.min(effectiveMaxBytes, heldMessages.bytes() + most / 2));
     if (most != maxBytes) {
       maxBytes = most;
-      bytes = new MemoryShares(most);
+      byteShares = new MemoryShares(most);
     }
   }
 
   /** Sets whether lanes read as far as they may, because an open circuit needs a good message. */
-  public void search(boolean on) {
-    searching = on;
+  public void setReadAheadForProbe(boolean on) {
+    readsAheadForProbe = on;
   }
 
   /**
@@ -85,112 +88,124 @@ public final class LaneRooms implements IntUnaryOperator {
    *
    * @param lanes the lanes of the topic; 0 if they cannot be paused alone
    */
-  public int update(int lanes) {
-    openLanes = 0;
-    untilRoom = 0;
-    ranDry = false;
+  public int recomputeRooms(int lanes) {
+    lanesWithRoom = 0;
+    messagesUntilRoom = 0;
+    pausedLaneRanEmpty = false;
     if (lanes > 0) {
-      updateEach(Math.max(lanes, held.all().size()));
+      recomputePerLane(Math.max(lanes, heldMessages.allLanes().size()));
     } else {
-      updateAsOne();
+      recomputeForCombinedLanes();
     }
-    return Math.min(total, MAX_POLL);
+    return Math.min(totalRoom, MAX_POLL_MESSAGES);
   }
 
-  private void updateEach(int lanes) {
-    messages.reset(lanes);
-    bytes.reset(lanes);
+  private void recomputePerLane(int lanes) {
+    messageShares.reset(lanes);
+    byteShares.reset(lanes);
     busyLanes = 0;
-    running = 0;
+    runningCalls = 0;
     long most = 0;
-    for (LaneMessages lane : held.all()) {
-      messages.add(lane.messages);
-      bytes.add(lane.bytes);
-      running += lane.running();
-      busyLanes += lane.running() + lane.waitingKeys() > 0 ? 1 : 0;
+    for (LaneMessages lane : heldMessages.allLanes()) {
+      messageShares.addLaneUsage(lane.messageCount);
+      byteShares.addLaneUsage(lane.bytes);
+      runningCalls += lane.runningCount();
+      busyLanes += lane.runningCount() + lane.waitingKeys() > 0 ? 1 : 0;
       most = Math.max(most, lane.bytes);
     }
     // A lane that has overshot by a poll of very large messages does not stop the others.
-    total = left(held.bytes() - (lanes == 1 ? 0 : Math.max(0, most - maxBytes / 2)));
-    for (LaneMessages lane : held.all()) {
-      decide(lane, lane.running(), lane.waitingKeys());
-      openLanes += lane.room > 0 ? 1 : 0;
+    totalRoom =
+        remainingCapacity(
+            heldMessages.bytes() - (lanes == 1 ? 0 : Math.max(0, most - maxBytes / 2)));
+    for (LaneMessages lane : heldMessages.allLanes()) {
+      computeLaneRoom(lane, lane.runningCount(), lane.waitingKeys());
+      lanesWithRoom += lane.roomForMessages > 0 ? 1 : 0;
     }
-    decide(fresh, 0, 0);
-    if (openLanes == 0 && held.all().size() == lanes) {
-      total = 0;
+    computeLaneRoom(laneWithoutArrivals, 0, 0);
+    if (lanesWithRoom == 0 && heldMessages.allLanes().size() == lanes) {
+      totalRoom = 0;
     }
   }
 
-  private void updateAsOne() {
-    messages.reset(1);
-    bytes.reset(1);
+  private void recomputeForCombinedLanes() {
+    messageShares.reset(1);
+    byteShares.reset(1);
     busyLanes = 1;
-    running = 0;
+    runningCalls = 0;
     int waiting = 0;
-    for (LaneMessages lane : held.all()) {
-      running += lane.running();
+    for (LaneMessages lane : heldMessages.allLanes()) {
+      runningCalls += lane.runningCount();
       waiting += lane.waitingKeys();
     }
-    whole.full = false;
-    whole.messages = held.messages();
-    whole.bytes = held.bytes();
-    total = left(held.bytes());
-    decide(whole, running, waiting);
-    total = whole.room;
-    fresh.room = total;
-    openLanes = total > 0 ? held.all().size() : 0;
-    for (LaneMessages lane : held.all()) {
-      lane.room = total;
-      lane.full |= whole.full;
-      lane.wasPaused |= total == 0;
+    allLanesCombined.wasFull = false;
+    allLanesCombined.messageCount = heldMessages.messageCount();
+    allLanesCombined.bytes = heldMessages.bytes();
+    totalRoom = remainingCapacity(heldMessages.bytes());
+    computeLaneRoom(allLanesCombined, runningCalls, waiting);
+    totalRoom = allLanesCombined.roomForMessages;
+    laneWithoutArrivals.roomForMessages = totalRoom;
+    lanesWithRoom = totalRoom > 0 ? heldMessages.allLanes().size() : 0;
+    for (LaneMessages lane : heldMessages.allLanes()) {
+      lane.roomForMessages = totalRoom;
+      lane.wasFull |= allLanesCombined.wasFull;
+      lane.wasPaused |= totalRoom == 0;
     }
   }
 
   /** How many messages fit into the limits of the whole consumer. */
-  public int left() {
-    return Math.min(MAX_POLL, left(held.bytes()));
+  public int remainingCapacity() {
+    return Math.min(MAX_POLL_MESSAGES, remainingCapacity(heldMessages.bytes()));
   }
 
-  private int left(long usedBytes) {
-    if (held.messages() > 0 && usedBytes >= totalBytes) {
+  private int remainingCapacity(long usedBytes) {
+    if (heldMessages.messageCount() > 0 && usedBytes >= effectiveMaxBytes) {
       return 0;
     }
-    long byBytes = Math.max(1, (totalBytes - usedBytes) / held.largest());
-    return (int) Math.max(0, Math.min(maxMessages - held.messages(), byBytes));
+    long byBytes = Math.max(1, (effectiveMaxBytes - usedBytes) / heldMessages.largestRecentBytes());
+    return (int) Math.max(0, Math.min(maxMessages - heldMessages.messageCount(), byBytes));
   }
 
-  private void decide(LaneMessages lane, int calls, int waiting) {
-    int unfinished = lane.messages - lane.unsaved;
+  private void computeLaneRoom(LaneMessages lane, int calls, int waiting) {
+    int unfinished = lane.messageCount - lane.awaitingSaveCount;
     boolean working = calls + waiting > 0;
     int sharers = busyLanes + (working ? 0 : 1);
-    int ahead = Math.min(readAhead, Math.max(LEAST_READ_AHEAD, readAhead / Math.max(1, sharers)));
+    int ahead =
+        Math.min(readAhead, Math.max(MIN_READ_AHEAD_PER_LANE, readAhead / Math.max(1, sharers)));
     boolean hungry =
-        (lane.commonKey == null || !working)
-            && (searching
+        (lane.sharedQueueKey == null || !working)
+            && (readsAheadForProbe
                 || (2L * waiting * sharers < concurrency
-                    && (running < concurrency || (long) calls * sharers < concurrency)));
-    long size = lane.largest > 0 ? lane.largest : held.largest();
-    long atOnce = Math.min(messages.freeAtOnce(lane.messages), bytes.freeAtOnce(lane.bytes) / size);
+                    && (runningCalls < concurrency || (long) calls * sharers < concurrency)));
+    long size =
+        lane.largestRecentBytes > 0 ? lane.largestRecentBytes : heldMessages.largestRecentBytes();
+    long atOnce =
+        Math.min(
+            messageShares.availableInOnePoll(lane.messageCount),
+            byteShares.availableInOnePoll(lane.bytes) / size);
     long free =
-        atOnce == 0 ? 0 : Math.min(messages.free(lane.messages), bytes.free(lane.bytes) / size);
+        atOnce == 0
+            ? 0
+            : Math.min(
+                messageShares.availableInTotal(lane.messageCount),
+                byteShares.availableInTotal(lane.bytes) / size);
     // A lane resumes only when it has room for a good part of what it may hold, so that a full
     // lane gets batches.
-    long worth = Math.max(1, Math.min(ahead, lane.messages + free) / (hungry ? 16 : 4));
+    long worth = Math.max(1, Math.min(ahead, lane.messageCount + free) / (hungry ? 16 : 4));
     // One lane may take what the others leave of the read-ahead: brokers deliver lanes in batches.
-    long wanted = Math.max(hungry ? ahead : ahead - unfinished, readAhead - held.unfinished());
+    long wanted =
+        Math.max(hungry ? ahead : ahead - unfinished, readAhead - heldMessages.unfinishedCount());
     long room = 0;
-    if (total > 0 && Math.min(free, wanted) >= worth) {
+    if (totalRoom > 0 && Math.min(free, wanted) >= worth) {
       room = Math.min(wanted, atOnce);
-    } else if (total > 0 && needsOneMore(lane, calls + waiting)) {
+    } else if (totalRoom > 0 && needsOneMore(lane, calls + waiting)) {
       room = 1;
     }
-    ranDry |= lane.room == 0 && room > 0 && unfinished == 0;
-    lane.room = (int) Math.min(room, total);
-    lane.full |= room == 0 && (total == 0 || free < worth);
+    pausedLaneRanEmpty |= lane.roomForMessages == 0 && room > 0 && unfinished == 0;
+    lane.roomForMessages = (int) Math.min(room, totalRoom);
+    lane.wasFull |= room == 0 && (totalRoom == 0 || free < worth);
     if (room == 0) {
       lane.wasPaused = true;
-      untilRoom += working ? (int) Math.max(1, worth - Math.min(free, wanted)) : 0;
+      messagesUntilRoom += working ? (int) Math.max(1, worth - Math.min(free, wanted)) : 0;
     }
   }
 
@@ -198,44 +213,49 @@ public final class LaneRooms implements IntUnaryOperator {
    * Where a share is too small for the handlers, a lane may exceed it by messages that run at once.
    */
   private boolean needsOneMore(LaneMessages lane, int keys) {
-    return lane.messages == 0 || (lane.messages <= keys && lane.messages < concurrency);
+    return lane.messageCount == 0 || (lane.messageCount <= keys && lane.messageCount < concurrency);
   }
 
   /** How many more messages this lane may take. */
   @Override
   public int applyAsInt(int lane) {
-    LaneMessages known = held.find(lane);
-    return known == null || known.largest == 0 ? fresh.room : known.room;
+    LaneMessages known = heldMessages.findLane(lane);
+    return known == null || known.largestRecentBytes == 0
+        ? laneWithoutArrivals.roomForMessages
+        : known.roomForMessages;
   }
 
   /** Whether no lane has room, of those that have delivered and of this many assigned ones. */
   public boolean areAllPaused(int assigned) {
-    return total == 0 || (openLanes == 0 && held.messages() > 0 && held.all().size() >= assigned);
+    return totalRoom == 0
+        || (lanesWithRoom == 0
+            && heldMessages.messageCount() > 0
+            && heldMessages.allLanes().size() >= assigned);
   }
 
   /** Whether a lane is paused while its handlers work, so that it will soon have room. */
-  public boolean anyCatchesUp() {
-    return untilRoom > 0;
+  public boolean hasBusyPausedLane() {
+    return messagesUntilRoom > 0;
   }
 
   /** Whether the handlers of a paused lane have finished everything before it was resumed. */
-  public boolean ranDry() {
-    return ranDry;
+  public boolean hasPausedLaneRunEmpty() {
+    return pausedLaneRanEmpty;
   }
 
   /** About how many messages must be finished before paused lanes have room; at least 1. */
-  public int untilRoom() {
-    return Math.max(1, Math.min(untilRoom, readAhead / 4));
+  public int messagesUntilRoom() {
+    return Math.max(1, Math.min(messagesUntilRoom, readAhead / 4));
   }
 
   /** Whether a lane has had room all the time since this was last asked about it. */
-  public boolean takeUnpaused(int lane) {
-    LaneMessages known = held.find(lane);
+  public boolean takeStayedUnpaused(int lane) {
+    LaneMessages known = heldMessages.findLane(lane);
     if (known == null) {
       return true;
     }
     boolean paused = known.wasPaused;
-    known.wasPaused = known.room == 0;
+    known.wasPaused = known.roomForMessages == 0;
     return !paused;
   }
 }

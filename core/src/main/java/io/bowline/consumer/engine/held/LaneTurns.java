@@ -15,16 +15,16 @@ final class LaneTurns {
   /** The lanes with waiting queues, the next one first. */
   private final Deque<LaneMessages> lanes = new ArrayDeque<>();
 
-  private final Function<LaneMessages, Deque<KeyQueue>> line;
+  private final Function<LaneMessages, Deque<KeyQueue>> waitingQueuesOfLane;
   private final int concurrency;
 
   /**
    * Starts with no queue waiting.
    *
-   * @param line returns where a lane keeps its waiting queues
+   * @param waitingQueuesOfLane returns where a lane keeps its waiting queues
    */
-  LaneTurns(Function<LaneMessages, Deque<KeyQueue>> line, int concurrency) {
-    this.line = line;
+  LaneTurns(Function<LaneMessages, Deque<KeyQueue>> waitingQueuesOfLane, int concurrency) {
+    this.waitingQueuesOfLane = waitingQueuesOfLane;
     this.concurrency = concurrency;
   }
 
@@ -33,44 +33,46 @@ final class LaneTurns {
   }
 
   void add(KeyQueue queue, LaneMessages lane) {
-    Deque<KeyQueue> queues = line.apply(lane);
+    Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     if (queues.isEmpty()) {
       lanes.add(lane);
     }
     queues.add(queue);
-    lane.readyKeys.setRelease(lane.ready.size());
+    lane.readyQueueCount.setRelease(lane.readyQueues.size());
   }
 
   /** Removes the first queue of this lane, out of the lane's turn; null if it has none. */
   @Nullable KeyQueue poll(LaneMessages lane) {
-    Deque<KeyQueue> queues = line.apply(lane);
+    Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     KeyQueue queue = queues.poll();
     if (queue != null && queues.isEmpty()) {
       lanes.remove(lane);
     }
-    lane.readyKeys.setRelease(lane.ready.size());
+    lane.readyQueueCount.setRelease(lane.readyQueues.size());
     return queue;
   }
 
   /** Makes the queue the next one of its lane; the lane keeps its turn. */
   void addFirst(KeyQueue queue, LaneMessages lane) {
-    Deque<KeyQueue> queues = line.apply(lane);
+    Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     if (queues.isEmpty()) {
       lanes.add(lane);
     }
     queues.addFirst(queue);
-    lane.readyKeys.setRelease(lane.ready.size());
+    lane.readyQueueCount.setRelease(lane.readyQueues.size());
   }
 
-  KeyQueue remove() {
+  KeyQueue removeNextQueue() {
     int count = lanes.size();
-    for (int i = 1; i < count && (long) lanes.element().running() * count >= concurrency; i++) {
+    for (int i = 1;
+        i < count && (long) lanes.element().runningCount() * count >= concurrency;
+        i++) {
       lanes.add(lanes.remove());
     }
     LaneMessages lane = lanes.remove();
-    Deque<KeyQueue> queues = line.apply(lane);
+    Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     KeyQueue queue = queues.remove();
-    lane.readyKeys.setRelease(lane.ready.size());
+    lane.readyQueueCount.setRelease(lane.readyQueues.size());
     if (!queues.isEmpty()) {
       lanes.add(lane);
     }

@@ -9,10 +9,10 @@ package io.bowline.consumer.engine.held;
  */
 final class MemoryShares {
   private final long limit;
-  private int lanes;
-  private long reserve;
-  private long pool;
-  private int borrowers;
+  private int laneCount;
+  private long reservePerLane;
+  private long remainingPool;
+  private int nonEmptyLaneCount;
 
   MemoryShares(long limit) {
     this.limit = limit;
@@ -20,32 +20,33 @@ final class MemoryShares {
 
   /** Starts a new count, for this many lanes that hold nothing. */
   void reset(int lanes) {
-    this.lanes = lanes;
-    reserve = lanes == 1 ? limit : limit / (2L * lanes);
-    pool = limit - reserve * lanes;
-    borrowers = 0;
+    this.laneCount = lanes;
+    reservePerLane = lanes == 1 ? limit : limit / (2L * lanes);
+    remainingPool = limit - reservePerLane * lanes;
+    nonEmptyLaneCount = 0;
   }
 
   /** Counts what a lane holds. */
-  void add(long held) {
-    pool -= Math.max(0, held - reserve);
-    borrowers += held > 0 ? 1 : 0;
+  void addLaneUsage(long held) {
+    remainingPool -= Math.max(0, held - reservePerLane);
+    nonEmptyLaneCount += held > 0 ? 1 : 0;
   }
 
   /** How much more a lane that holds this much may have in the end, if no other takes any. */
-  long free(long held) {
-    return Math.max(0, reserve - held) + loan(held);
+  long availableInTotal(long held) {
+    return Math.max(0, reservePerLane - held) + borrowableFromPool(held);
   }
 
   /**
    * How much more a lane that holds this much may take in one poll, in which all lanes may take
    * their part at once.
    */
-  long freeAtOnce(long held) {
-    return Math.max(0, reserve - held) + loan(held) / Math.max(1, held > 0 ? borrowers : lanes);
+  long availableInOnePoll(long held) {
+    return Math.max(0, reservePerLane - held)
+        + borrowableFromPool(held) / Math.max(1, held > 0 ? nonEmptyLaneCount : laneCount);
   }
 
-  private long loan(long held) {
-    return Math.max(0, pool - Math.max(0, held - reserve)) / 2;
+  private long borrowableFromPool(long held) {
+    return Math.max(0, remainingPool - Math.max(0, held - reservePerLane)) / 2;
   }
 }

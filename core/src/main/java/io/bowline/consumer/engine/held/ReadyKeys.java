@@ -16,34 +16,34 @@ import org.jspecify.annotations.Nullable;
 public final class ReadyKeys {
   private final ReentrantLock lock = new ReentrantLock();
 
-  private final LaneTurns healthy;
-  private final LaneTurns failing;
-  private final int mostFailing;
-  private final boolean countsCalls;
-  private Runnable wake = () -> {};
-  private int free;
-  private int runningFailing;
+  private final LaneTurns healthyQueues;
+  private final LaneTurns failingQueues;
+  private final int maxRunningFailingKeys;
+  private final boolean enforcesConcurrency;
+  private Runnable wakeAction = () -> {};
+  private int freeCallSlots;
+  private int runningFailingKeys;
   private boolean failingIsNext;
-  private boolean waking;
-  private volatile boolean waiting;
+  private boolean wakeUpPending;
+  private volatile boolean anyQueueWaiting;
 
   /**
    * Starts with no queue waiting.
    *
    * @param concurrency the most running calls
-   * @param countsCalls whether the limit is enforced here, for calls that occupy no thread
+   * @param enforcesConcurrency whether the limit is enforced here, for calls that occupy no thread
    */
-  public ReadyKeys(int concurrency, boolean countsCalls) {
-    this.healthy = new LaneTurns(lane -> lane.ready, concurrency);
-    this.failing = new LaneTurns(lane -> lane.readyAfterFailure, concurrency);
-    this.mostFailing = Math.max(1, (int) (concurrency * 3L / 4));
-    this.countsCalls = countsCalls;
-    this.free = concurrency;
+  public ReadyKeys(int concurrency, boolean enforcesConcurrency) {
+    this.healthyQueues = new LaneTurns(lane -> lane.readyQueues, concurrency);
+    this.failingQueues = new LaneTurns(lane -> lane.readyAfterFailure, concurrency);
+    this.maxRunningFailingKeys = Math.max(1, (int) (concurrency * 3L / 4));
+    this.enforcesConcurrency = enforcesConcurrency;
+    this.freeCallSlots = concurrency;
   }
 
   /** Sets what makes a thread call {@code take(true)}, before the first queue is added. */
-  public void wakeBy(Runnable wake) {
-    this.wake = wake;
+  public void setWakeAction(Runnable wake) {
+    this.wakeAction = wake;
   }
 
   /**
@@ -53,24 +53,24 @@ public final class ReadyKeys {
   public void add(List<KeyQueue> queues) {
     lock.lock();
     try {
-      queues.forEach(this::append);
+      queues.forEach(this::enqueueInLane);
     } finally {
       unlockAndWake();
     }
   }
 
-  private void append(KeyQueue queue) {
+  private void enqueueInLane(KeyQueue queue) {
     LaneMessages lane = queue.lane;
     queue.endCatchingUp();
-    if (queue.overtaken && !queue.isFailing() && mayGoFirst(lane)) {
-      queue.catchUp(lane);
-      lane.firstInARow++;
-      healthy.addFirst(queue, lane);
+    if (queue.frontWasOvertaken && !queue.isFailing() && mayGoFirst(lane)) {
+      queue.beginCatchingUp(lane);
+      lane.consecutiveCatchUps++;
+      healthyQueues.addFirst(queue, lane);
     } else {
-      (queue.isFailing() ? failing : healthy).add(queue, lane);
+      (queue.isFailing() ? failingQueues : healthyQueues).add(queue, lane);
     }
-    if (!waiting) {
-      waiting = true;
+    if (!anyQueueWaiting) {
+      anyQueueWaiting = true;
     }
   }
 
@@ -82,36 +82,36 @@ public final class ReadyKeys {
    * hang.
    */
   private static boolean mayGoFirst(LaneMessages lane) {
-    int otherCalls = lane.running();
-    return 2 * lane.catchingUp.get() < otherCalls && lane.firstInARow <= otherCalls;
+    int otherCalls = lane.runningCount();
+    return 2 * lane.catchingUpKeyCount.get() < otherCalls && lane.consecutiveCatchUps <= otherCalls;
   }
 
   /**
    * The next queue, which then belongs to the caller; null if none may run. Each must be followed
-   * by {@link #ended}.
+   * by {@link #onQueueRunEnded}.
    *
    * @param woken whether this is the first call of a thread that was woken
    */
   public @Nullable KeyQueue take(boolean woken) {
     lock.lock();
     try {
-      waking &= !woken;
-      if (!mayRun()) {
+      wakeUpPending &= !woken;
+      if (!canRunAnyQueue()) {
         return null;
       }
-      boolean retries = mayRetry() && (failingIsNext || healthy.isEmpty());
-      KeyQueue queue = (retries ? failing : healthy).remove();
+      boolean retries = canRunFailingQueue() && (failingIsNext || healthyQueues.isEmpty());
+      KeyQueue queue = (retries ? failingQueues : healthyQueues).removeNextQueue();
       failingIsNext = !retries;
-      runningFailing += retries ? 1 : 0;
+      runningFailingKeys += retries ? 1 : 0;
       queue.takenAsFailing = retries;
       LaneMessages lane = queue.lane;
-      if (lane.firstInARow > 0 && !retries && !queue.catchesUp()) {
-        lane.firstInARow = 0;
+      if (lane.consecutiveCatchUps > 0 && !retries && !queue.isCatchingUp()) {
+        lane.consecutiveCatchUps = 0;
       }
-      if (healthy.isEmpty() && failing.isEmpty()) {
-        waiting = false;
+      if (healthyQueues.isEmpty() && failingQueues.isEmpty()) {
+        anyQueueWaiting = false;
       }
-      free -= countsCalls ? 1 : 0;
+      freeCallSlots -= enforcesConcurrency ? 1 : 0;
       return queue;
     } finally {
       unlockAndWake();
@@ -123,12 +123,12 @@ public final class ReadyKeys {
    *
    * @param asFailing the {@link KeyQueue#takenAsFailing} of that turn
    */
-  public @Nullable KeyQueue takeMore(LaneMessages lane, boolean asFailing) {
+  public @Nullable KeyQueue takeForSameCall(LaneMessages lane, boolean asFailing) {
     lock.lock();
     try {
-      KeyQueue queue = (asFailing ? failing : healthy).poll(lane);
-      if (healthy.isEmpty() && failing.isEmpty()) {
-        waiting = false;
+      KeyQueue queue = (asFailing ? failingQueues : healthyQueues).poll(lane);
+      if (healthyQueues.isEmpty() && failingQueues.isEmpty()) {
+        anyQueueWaiting = false;
       }
       return queue;
     } finally {
@@ -136,28 +136,29 @@ public final class ReadyKeys {
     }
   }
 
-  /** Reverses {@link #takeMore}: the queue is the next one of that lane again. */
+  /** Reverses {@link #takeForSameCall}: the queue is the next one of that lane again. */
   public void putBack(KeyQueue queue, LaneMessages lane) {
     lock.lock();
     try {
-      (queue.isFailing() ? failing : healthy).addFirst(queue, lane);
-      waiting = true;
+      (queue.isFailing() ? failingQueues : healthyQueues).addFirst(queue, lane);
+      anyQueueWaiting = true;
     } finally {
       unlockAndWake();
     }
   }
 
   /**
-   * The turn of a queue has ended; the caller then calls {@link #take} or {@link #leave}.
+   * The turn of a queue has ended; the caller then calls {@link #take} or {@link
+   * #handOverToOtherThread}.
    *
    * @param asFailing its {@link KeyQueue#takenAsFailing} when it was taken
    */
-  public void ended(boolean asFailing) {
-    if (countsCalls || asFailing) {
+  public void onQueueRunEnded(boolean asFailing) {
+    if (enforcesConcurrency || asFailing) {
       lock.lock();
       try {
-        free += countsCalls ? 1 : 0;
-        runningFailing -= asFailing ? 1 : 0;
+        freeCallSlots += enforcesConcurrency ? 1 : 0;
+        runningFailingKeys -= asFailing ? 1 : 0;
       } finally {
         lock.unlock();
       }
@@ -165,30 +166,30 @@ public final class ReadyKeys {
   }
 
   /** The calling thread takes no more queues, so another thread is woken if any wait. */
-  public void leave() {
+  public void handOverToOtherThread() {
     lock.lock();
     unlockAndWake();
   }
 
   /** Whether any queue waits; this costs one volatile read. */
-  public boolean anyWaits() {
-    return waiting;
+  public boolean hasWaitingQueue() {
+    return anyQueueWaiting;
   }
 
-  private boolean mayRun() {
-    return free > 0 && (!healthy.isEmpty() || mayRetry());
+  private boolean canRunAnyQueue() {
+    return freeCallSlots > 0 && (!healthyQueues.isEmpty() || canRunFailingQueue());
   }
 
-  private boolean mayRetry() {
-    return !failing.isEmpty() && runningFailing < mostFailing;
+  private boolean canRunFailingQueue() {
+    return !failingQueues.isEmpty() && runningFailingKeys < maxRunningFailingKeys;
   }
 
   private void unlockAndWake() {
-    boolean wakes = !waking && mayRun();
-    waking |= wakes;
+    boolean wakes = !wakeUpPending && canRunAnyQueue();
+    wakeUpPending |= wakes;
     lock.unlock();
     if (wakes) {
-      wake.run();
+      wakeAction.run();
     }
   }
 }

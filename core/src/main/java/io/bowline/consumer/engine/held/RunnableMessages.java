@@ -17,29 +17,29 @@ import java.util.function.Predicate;
  */
 public final class RunnableMessages {
   /** A call that takes longer blocks its key as a retry does, so that other keys are fetched. */
-  private static final Duration LONG_CALL = Duration.ofSeconds(5);
+  private static final Duration LONG_CALL_THRESHOLD = Duration.ofSeconds(5);
 
   private final int concurrency;
 
   /** When each running call was first seen. */
-  private Map<InFlightMessage, Instant> calls = new HashMap<>();
+  private Map<InFlightMessage, Instant> callFirstSeenAt = new HashMap<>();
 
   public RunnableMessages(int concurrency) {
     this.concurrency = concurrency;
   }
 
   /** How many messages of a lane will be finished without a retry, if their handlers succeed. */
-  public static int in(LaneMessages lane) {
-    return in(lane, inFlight -> false, Integer.MAX_VALUE);
+  public static int countInLane(LaneMessages lane) {
+    return countInLane(lane, inFlight -> false, Integer.MAX_VALUE);
   }
 
-  private static int in(LaneMessages lane, Predicate<InFlightMessage> hangs, int enough) {
+  private static int countInLane(LaneMessages lane, Predicate<InFlightMessage> hangs, int enough) {
     Set<String> blockedKeys = new HashSet<>();
 
     int runnable = 0;
     for (InFlightMessage inFlight = lane.oldest();
         inFlight != null && runnable < enough;
-        inFlight = inFlight.next) {
+        inFlight = inFlight.nextInLane) {
       String key = inFlight.queueKey();
       if (inFlight.attempts.blocksKey() || inFlight.awaitsStore || hangs.test(inFlight)) {
         if (key != null) {
@@ -53,26 +53,26 @@ public final class RunnableMessages {
   }
 
   /** The lanes with room that need more messages although none of theirs was finished. */
-  public Set<Integer> starved(Collection<LaneMessages> lanes, Instant now) {
-    Map<InFlightMessage, Instant> before = calls;
-    calls = new HashMap<>();
+  public Set<Integer> findStarvedLanes(Collection<LaneMessages> lanes, Instant now) {
+    Map<InFlightMessage, Instant> before = callFirstSeenAt;
+    callFirstSeenAt = new HashMap<>();
     Predicate<InFlightMessage> hangs =
         inFlight -> {
           if (!inFlight.isRunning()) {
             return false;
           }
           Instant since = before.getOrDefault(inFlight, now);
-          calls.put(inFlight, since);
-          return since.plus(LONG_CALL).isBefore(now);
+          callFirstSeenAt.put(inFlight, since);
+          return since.plus(LONG_CALL_THRESHOLD).isBefore(now);
         };
-    boolean few = lanes.stream().mapToInt(lane -> lane.messages).sum() < concurrency;
+    boolean few = lanes.stream().mapToInt(lane -> lane.messageCount).sum() < concurrency;
     Set<Integer> starved = new HashSet<>();
     for (LaneMessages lane : lanes) {
-      if (lane.room == 0) {
+      if (lane.roomForMessages == 0) {
         continue;
       }
-      int runnable = in(lane, hangs, concurrency);
-      if (few || runnable < Math.min(concurrency, lane.messages - runnable)) {
+      int runnable = countInLane(lane, hangs, concurrency);
+      if (few || runnable < Math.min(concurrency, lane.messageCount - runnable)) {
         starved.add(lane.lane);
       }
     }

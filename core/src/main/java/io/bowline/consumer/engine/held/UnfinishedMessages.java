@@ -13,39 +13,39 @@ import java.util.Map;
  * first.
  */
 public final class UnfinishedMessages {
-  private final Map<Integer, Integer> byLane = new HashMap<>();
-  private final List<Left> running = new ArrayList<>();
-  private final List<Left> waiting = new ArrayList<>();
+  private final Map<Integer, Integer> countByLane = new HashMap<>();
+  private final List<Left> runningMessages = new ArrayList<>();
+  private final List<Left> waitingMessages = new ArrayList<>();
 
   public UnfinishedMessages(List<InFlightMessage> held) {
-    held.stream().filter(UnfinishedMessages::isReturned).forEach(this::add);
+    held.stream().filter(UnfinishedMessages::willBeRedelivered).forEach(this::add);
   }
 
   /**
    * Whether the message will be delivered again once the group is left. Control records do not
    * count.
    */
-  public static boolean isReturned(InFlightMessage inFlight) {
+  public static boolean willBeRedelivered(InFlightMessage inFlight) {
     return !inFlight.acknowledged && !inFlight.isControlRecord();
   }
 
   private void add(InFlightMessage inFlight) {
     boolean runs = inFlight.isRunning();
-    byLane.merge(inFlight.lane.lane, 1, Integer::sum);
-    List<Left> where = runs ? running : waiting;
+    countByLane.merge(inFlight.lane.lane, 1, Integer::sum);
+    List<Left> where = runs ? runningMessages : waitingMessages;
     if (where.size() < DrainReport.MOST_LEFT) {
       String position = inFlight.message.origin().position();
       where.add(new Left(inFlight.message.id(), inFlight.lane.lane, position, runs));
     }
   }
 
-  public Map<Integer, Integer> byLane() {
-    return byLane;
+  public Map<Integer, Integer> countByLane() {
+    return countByLane;
   }
 
-  public List<Left> named() {
-    List<Left> all = new ArrayList<>(running);
-    all.addAll(waiting);
+  public List<Left> listForReport() {
+    List<Left> all = new ArrayList<>(runningMessages);
+    all.addAll(waitingMessages);
     return all.subList(0, Math.min(all.size(), DrainReport.MOST_LEFT));
   }
 }

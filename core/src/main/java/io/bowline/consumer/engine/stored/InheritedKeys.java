@@ -23,19 +23,19 @@ final class InheritedKeys {
   private final int lane;
 
   /** The lanes of the topic; 0 if unknown. Written by the polling thread. */
-  private volatile int lanes;
+  private volatile int topicLaneCount;
 
-  private final AtomicInteger fences = new AtomicInteger();
+  private final AtomicInteger passedFenceCount = new AtomicInteger();
 
-  /** The value of {@link #fences} before the last load. */
-  private volatile int loadedAfter = -1;
+  /** The value of {@link #passedFenceCount} before the last load. */
+  private volatile int fenceCountAtLastLoad = -1;
 
   /** The inherited keys, by the lane under which they are stored; the highest lane first. */
-  private volatile Map<Integer, Set<String>> keys = Map.of();
+  private volatile Map<Integer, Set<String>> keysByStoredLane = Map.of();
 
-  InheritedKeys(int lane, int lanes) {
+  InheritedKeys(int lane, int topicLaneCount) {
     this.lane = lane;
-    this.lanes = lanes;
+    this.topicLaneCount = topicLaneCount;
   }
 
   /**
@@ -43,24 +43,24 @@ final class InheritedKeys {
    * thread.
    */
   void recordFence(int lanesNow) {
-    lanes = lanesNow;
-    fences.incrementAndGet();
+    topicLaneCount = lanesNow;
+    passedFenceCount.incrementAndGet();
   }
 
   boolean isOutdated() {
-    return loadedAfter != fences.get();
+    return fenceCountAtLastLoad != passedFenceCount.get();
   }
 
   /** Loads the keys of several lanes with one request. */
   static void load(List<InheritedKeys> all, StrayKeys strays) {
     // The counts are read first, because a fence that is passed during the request needs
     // another request.
-    int[] asked = all.stream().mapToInt(one -> one.fences.get()).toArray();
+    int[] asked = all.stream().mapToInt(one -> one.passedFenceCount.get()).toArray();
     Map<Integer, Set<String>> stored = Map.of();
     int loadedFor = -1;
     for (int i = 0; i < asked.length; i++) {
       InheritedKeys one = all.get(i);
-      int count = one.lanes > one.lane ? one.lanes : 0;
+      int count = one.topicLaneCount > one.lane ? one.topicLaneCount : 0;
       if (count != loadedFor) {
         stored = strays.load(count);
         loadedFor = count;
@@ -83,8 +83,8 @@ final class InheritedKeys {
             loaded.put(other, moved);
           }
         });
-    keys = loaded.isEmpty() ? Map.of() : loaded;
-    loadedAfter = asked;
+    keysByStoredLane = loaded.isEmpty() ? Map.of() : loaded;
+    fenceCountAtLastLoad = asked;
   }
 
   private boolean descendsFrom(int parent, int count) {
@@ -94,7 +94,7 @@ final class InheritedKeys {
 
   /** The lane that may have a queue of this key; negative if there is none. */
   int laneOf(@Nullable String key) {
-    Map<Integer, Set<String>> now = keys;
+    Map<Integer, Set<String>> now = keysByStoredLane;
     if (key != null && !now.isEmpty()) {
       for (Map.Entry<Integer, Set<String>> parent : now.entrySet()) {
         if (parent.getValue().contains(key)) {
@@ -107,7 +107,7 @@ final class InheritedKeys {
 
   /** Forgets a key whose queue in that parent lane no longer exists. */
   void remove(int parent, String key) {
-    Set<String> ofParent = keys.get(parent);
+    Set<String> ofParent = keysByStoredLane.get(parent);
     if (ofParent != null) {
       ofParent.remove(key);
     }

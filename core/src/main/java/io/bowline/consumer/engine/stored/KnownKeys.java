@@ -11,60 +11,62 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored keys of a lane during one assignment, so that healthy messages need no query. It may
- * have too many keys, never too few. Changed by the store's thread, except {@link #arrived}; any
- * thread may read it.
+ * have too many keys, never too few. Changed by the store's thread, except {@link
+ * #newestArrivalNumber}; any thread may read it.
  */
 final class KnownKeys {
   final LaneMessages lane;
 
   /** Whether other members receive the lane in between, and may store keys of it. */
-  final boolean shared;
+  final boolean isSharedLane;
 
   final Set<String> keys = ConcurrentHashMap.newKeySet();
 
-  final InheritedKeys inherited;
+  final InheritedKeys inheritedKeys;
 
   /** The number of the newest message of the lane; written by the polling thread. */
-  volatile long arrived;
+  volatile long newestArrivalNumber;
 
   /** The keys were loaded after the arrival of the message with this number. */
-  private volatile long loadedFor;
+  private volatile long loadedUpToArrival;
 
   boolean claimed;
 
   /** The lane is not claimed before this time, after a failure or a refusal. */
-  long claimAt;
+  long nextClaimNanos;
 
-  /** The lane is claimed before {@link #claimAt} once more messages than these have arrived. */
+  /**
+   * The lane is claimed before {@link #nextClaimNanos} once more messages than these have arrived.
+   */
   long claimAfterArrival = Long.MAX_VALUE;
 
   long version;
-  private long claim;
+  private long claimNumber;
 
   /**
    * Starts with no key known.
    *
    * @param lanes how many lanes the topic has; 0 if unknown
    */
-  KnownKeys(LaneMessages lane, boolean shared, int lanes) {
-    this.inherited = new InheritedKeys(lane.lane, lanes);
+  KnownKeys(LaneMessages lane, boolean isSharedLane, int lanes) {
+    this.inheritedKeys = new InheritedKeys(lane.lane, lanes);
     this.lane = lane;
-    this.shared = shared;
+    this.isSharedLane = isSharedLane;
   }
 
   /** Whether every key that was stored before this message arrived is known. */
   boolean isCompleteFor(InFlightMessage inFlight) {
-    return inFlight.number() <= loadedFor && !inherited.isOutdated();
+    return inFlight.arrivalNumber() <= loadedUpToArrival && !inheritedKeys.isOutdated();
   }
 
   /** Whether this key may have a queue. */
   boolean mayHaveQueue(@Nullable String key) {
-    return keys.contains(key) || inherited.laneOf(key) >= 0;
+    return keys.contains(key) || inheritedKeys.laneOf(key) >= 0;
   }
 
   /** The lane under which messages of this key are appended. */
   int laneOf(@Nullable String key) {
-    int parent = inherited.laneOf(key);
+    int parent = inheritedKeys.laneOf(key);
     return parent < 0 || keys.contains(key) ? lane.lane : parent;
   }
 
@@ -73,27 +75,27 @@ final class KnownKeys {
     if (ofLane == lane.lane) {
       keys.remove(key);
     } else {
-      inherited.remove(ofLane, key);
+      inheritedKeys.remove(ofLane, key);
     }
   }
 
   /** Whether a claim has failed or was refused, and none has succeeded since. */
   boolean cannotClaim() {
-    return !claimed && claimAt > 0;
+    return !claimed && nextClaimNanos > 0;
   }
 
   boolean isOutdated() {
-    return arrived > loadedFor;
+    return newestArrivalNumber > loadedUpToArrival;
   }
 
   /**
    * Takes the result of a claim.
    *
-   * @param asked the value of {@link #arrived} before the store was asked
+   * @param asked the value of {@link #newestArrivalNumber} before the store was asked
    */
   void recordClaim(LaneKeys all, long asked) {
     claimed = true;
-    claim = all.claim();
+    claimNumber = all.claim();
     replace(all);
     markLoaded(asked);
   }
@@ -109,14 +111,16 @@ final class KnownKeys {
   }
 
   void markLoaded(long asked) {
-    loadedFor = shared ? asked : Long.MAX_VALUE;
+    loadedUpToArrival = isSharedLane ? asked : Long.MAX_VALUE;
   }
 
   /**
    * The claim that the store checks at an append. Empty for a shared lane, which has no owner, and
    * for a parent lane.
    */
-  OptionalLong fence(int ofLane) {
-    return shared || ofLane != lane.lane ? OptionalLong.empty() : OptionalLong.of(claim);
+  OptionalLong fencingClaimFor(int ofLane) {
+    return isSharedLane || ofLane != lane.lane
+        ? OptionalLong.empty()
+        : OptionalLong.of(claimNumber);
   }
 }

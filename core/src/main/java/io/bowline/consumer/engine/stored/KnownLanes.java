@@ -20,24 +20,24 @@ import org.jspecify.annotations.Nullable;
  */
 final class KnownLanes {
   /** How often keys that have left the store are forgotten. */
-  private static final long PRUNE_INTERVAL = Duration.ofMinutes(1).toNanos();
+  private static final long PRUNE_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** Time for a member that is cut off from the broker to notice that it has lost a lane. */
-  private static final long STALE_PAUSE = Duration.ofMinutes(1).toNanos();
+  private static final long REFUSED_CLAIM_DELAY_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** How soon a claim or a load that has failed is repeated. */
-  private static final long AGAIN = Duration.ofMillis(250).toNanos();
+  private static final long RETRY_DELAY_NANOS = Duration.ofMillis(250).toNanos();
 
   private final RetryQueues store;
-  private final StrayKeys strays;
+  private final StrayKeys strayKeys;
   private final StoreState state;
   private final SteadyClock clock;
-  private final Map<LaneMessages, KnownKeys> lanes = new ConcurrentHashMap<>();
-  private long prunedAt;
+  private final Map<LaneMessages, KnownKeys> keysByLane = new ConcurrentHashMap<>();
+  private long prunedAtNanos;
 
   KnownLanes(RetryQueues store, StoreState state, SteadyClock clock) {
     this.store = store;
-    this.strays = new StrayKeys(store);
+    this.strayKeys = new StrayKeys(store);
     this.state = state;
     this.clock = clock;
   }
@@ -49,17 +49,18 @@ final class KnownLanes {
     for (InFlightMessage inFlight : messages) {
       if (inFlight.lane != last) {
         last = inFlight.lane;
-        KnownKeys known = lanes.computeIfAbsent(last, lane -> new KnownKeys(lane, shared, ofTopic));
-        known.arrived = last.arrivals();
-        outdated |= known.isOutdated() || known.inherited.isOutdated();
+        KnownKeys known =
+            keysByLane.computeIfAbsent(last, lane -> new KnownKeys(lane, shared, ofTopic));
+        known.newestArrivalNumber = last.arrivalCount();
+        outdated |= known.isOutdated() || known.inheritedKeys.isOutdated();
       }
     }
     return outdated;
   }
 
   /** The known keys of a lane; null if it was revoked. For any thread. */
-  @Nullable KnownKeys of(LaneMessages lane) {
-    return lanes.get(lane);
+  @Nullable KnownKeys keysOf(LaneMessages lane) {
+    return keysByLane.get(lane);
   }
 
   /**
@@ -68,32 +69,34 @@ final class KnownLanes {
    */
   void recordRefusal(KnownKeys known) {
     known.claimed = false;
-    known.claimAt = clock.nanos() + STALE_PAUSE;
-    known.claimAfterArrival = known.arrived;
+    known.nextClaimNanos = clock.nanos() + REFUSED_CLAIM_DELAY_NANOS;
+    known.claimAfterArrival = known.newestArrivalNumber;
   }
 
   /** The known keys of all assigned lanes. For any thread. */
-  List<KnownKeys> all() {
-    return List.copyOf(lanes.values());
+  List<KnownKeys> keysOfAllLanes() {
+    return List.copyOf(keysByLane.values());
   }
 
   void forgetRevoked() {
-    lanes.keySet().removeIf(lane -> !lane.isOpen());
+    keysByLane.keySet().removeIf(lane -> !lane.isOpen());
   }
 
   /** Claims new lanes, and loads the keys that may have been stored since the last load. */
   void loadMissingKeys() {
     List<KnownKeys> all =
-        lanes.values().stream()
+        keysByLane.values().stream()
             .sorted((one, other) -> Integer.compare(one.lane.lane, other.lane.lane))
             .toList();
     for (KnownKeys known : all) {
-      boolean due = clock.nanos() >= known.claimAt || known.arrived > known.claimAfterArrival;
-      if (!known.claimed && due && known.lane.begin()) { // a revocation waits for the claim
+      boolean due =
+          clock.nanos() >= known.nextClaimNanos
+              || known.newestArrivalNumber > known.claimAfterArrival;
+      if (!known.claimed && due && known.lane.tryBeginWork()) { // a revocation waits for the claim
         try {
           claimLane(known);
         } finally {
-          known.lane.end();
+          known.lane.endWork();
         }
       }
     }
@@ -101,29 +104,33 @@ final class KnownLanes {
         all.stream().filter(known -> known.claimed && known.lane.isOpen()).toList();
     reloadKeys(claimed.stream().filter(KnownKeys::isOutdated).toList(), false);
     List<InheritedKeys> outdated =
-        claimed.stream().map(known -> known.inherited).filter(InheritedKeys::isOutdated).toList();
+        claimed.stream()
+            .map(known -> known.inheritedKeys)
+            .filter(InheritedKeys::isOutdated)
+            .toList();
     if (!outdated.isEmpty()) {
-      state.tryCall("load the keys of the retry store", () -> InheritedKeys.load(outdated, strays));
+      state.tryCall(
+          "load the keys of the retry store", () -> InheritedKeys.load(outdated, strayKeys));
     }
-    if (clock.nanos() - prunedAt >= PRUNE_INTERVAL) {
-      prunedAt = clock.nanos();
-      strays.forget();
+    if (clock.nanos() - prunedAtNanos >= PRUNE_INTERVAL_NANOS) {
+      prunedAtNanos = clock.nanos();
+      strayKeys.forget();
       reloadKeys(claimed.stream().filter(known -> !known.keys.isEmpty()).toList(), true);
     }
   }
 
   /** When {@link #loadMissingKeys} is due again for a lane that it has left incomplete. */
-  long nextLoad() {
+  long nextLoadNanos() {
     boolean incomplete =
-        lanes.values().stream()
+        keysByLane.values().stream()
             .anyMatch(
-                known -> !known.claimed || known.isOutdated() || known.inherited.isOutdated());
-    return incomplete ? clock.nanos() + AGAIN : Long.MAX_VALUE;
+                known -> !known.claimed || known.isOutdated() || known.inheritedKeys.isOutdated());
+    return incomplete ? clock.nanos() + RETRY_DELAY_NANOS : Long.MAX_VALUE;
   }
 
   private void claimLane(KnownKeys known) {
-    long asked = known.arrived;
-    known.claimAt = clock.nanos() + AGAIN;
+    long asked = known.newestArrivalNumber;
+    known.nextClaimNanos = clock.nanos() + RETRY_DELAY_NANOS;
     known.claimAfterArrival = Long.MAX_VALUE;
     state.tryCall(
         "claim a lane in the retry store",
@@ -134,7 +141,7 @@ final class KnownLanes {
     if (wanted.isEmpty()) {
       return;
     }
-    long[] asked = wanted.stream().mapToLong(known -> known.arrived).toArray();
+    long[] asked = wanted.stream().mapToLong(known -> known.newestArrivalNumber).toArray();
     Map<Integer, Long> versions = new HashMap<>();
     for (KnownKeys known : wanted) {
       versions.merge(known.lane.lane, whole ? RetryQueues.NO_VERSION : known.version, Math::min);

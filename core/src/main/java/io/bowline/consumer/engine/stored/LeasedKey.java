@@ -29,54 +29,60 @@ import org.jspecify.annotations.Nullable;
  * closed to start no more of them. Thread-safe.
  */
 final class LeasedKey implements InFlightMessage.Source {
-  private static final Wait AT_ONCE = new Wait(Optional.of(Duration.ZERO), "");
+  private static final Wait NO_WAIT = new Wait(Optional.of(Duration.ZERO), "");
 
   final String id;
-  final String reason;
+  final String lastFailureReason;
   final LaneMessages lane;
   final long bytes;
-  final long leasedAt;
+  final long leasedAtNanos;
 
   /** The most messages that were asked for. */
-  final int limit;
+  final int maxMessages;
 
   /** The message that was last about to be handled. */
-  volatile @Nullable InFlightMessage current;
+  volatile @Nullable InFlightMessage currentMessage;
 
   /** No message starts after this time, since another member may have the key by then. */
-  volatile long validUntil;
+  volatile long validUntilNanos;
 
-  private final long token;
-  private final Runnable ended;
+  private final long leaseToken;
+  private final Runnable onEnded;
 
   /**
    * The stored row of each leased message. The map is not changed after the first message was
    * started.
    */
-  private final Map<InFlightMessage, StoredMessage> rows = new LinkedHashMap<>();
+  private final Map<InFlightMessage, StoredMessage> rowsByMessage = new LinkedHashMap<>();
 
-  private final List<InFlightMessage> unsaved = new ArrayList<>();
-  private int finished;
-  private boolean over;
-  private @Nullable Wait wait;
-  private @Nullable String deadLettered;
-  private OptionalLong toFront = OptionalLong.empty();
+  private final List<InFlightMessage> unsavedFinishedMessages = new ArrayList<>();
+  private int finishedCount;
+  private boolean hasEnded;
+  private @Nullable Wait waitAfterRelease;
+  private @Nullable String deadLetteredId;
+  private OptionalLong rowToMoveFirst = OptionalLong.empty();
   private boolean outOfTurn;
 
   /**
    * Creates a lease without messages.
    *
    * @param turns the lane with which its messages are scheduled
-   * @param ended called when the lease can be released
+   * @param onEnded called when the lease can be released
    */
-  LeasedKey(Leased leased, long token, long now, int limit, LaneMessages turns, Runnable ended) {
+  LeasedKey(
+      Leased leased,
+      long leaseToken,
+      long now,
+      int maxMessages,
+      LaneMessages turns,
+      Runnable onEnded) {
     this.id = leased.id();
-    this.reason = leased.reason();
-    this.token = token;
-    this.leasedAt = now;
-    this.limit = limit;
-    this.ended = ended;
-    this.lane = turns.part();
+    this.lastFailureReason = leased.reason();
+    this.leaseToken = leaseToken;
+    this.leasedAtNanos = now;
+    this.maxMessages = maxMessages;
+    this.onEnded = onEnded;
+    this.lane = turns.createClosablePart();
     this.bytes = leased.messages().stream().mapToLong(StoredMessage::size).sum();
   }
 
@@ -100,22 +106,22 @@ final class LeasedKey implements InFlightMessage.Source {
       inFlight.attempts.continueAlone();
     }
     inFlight.attempts.restore(content.attempts(), content.deferrals());
-    inFlight.arrived = System.nanoTime();
-    rows.put(inFlight, row);
+    inFlight.arrivalNanos = System.nanoTime();
+    rowsByMessage.put(inFlight, row);
   }
 
   List<InFlightMessage> messages() {
-    return List.copyOf(rows.keySet());
+    return List.copyOf(rowsByMessage.keySet());
   }
 
   boolean isSkipped(InFlightMessage inFlight) {
-    StoredMessage row = rows.get(inFlight);
+    StoredMessage row = rowsByMessage.get(inFlight);
     return row != null && row.skipped();
   }
 
   /** Whether the dead letter of its current message has failed, and is still not confirmed. */
   boolean awaitsDeadLetter() {
-    InFlightMessage message = current;
+    InFlightMessage message = currentMessage;
     return message != null && message.attempts.awaitsDeadLetter() && !message.isDone();
   }
 
@@ -125,13 +131,13 @@ final class LeasedKey implements InFlightMessage.Source {
   }
 
   @Override
-  public synchronized void finished(InFlightMessage inFlight) {
-    unsaved.add(inFlight);
+  public synchronized void onFinished(InFlightMessage inFlight) {
+    unsavedFinishedMessages.add(inFlight);
     if (inFlight.ending() == Ending.DEAD_LETTERED && !isSkipped(inFlight)) {
-      deadLettered = inFlight.message.id(); // its duplicates get no attempts of their own
+      deadLetteredId = inFlight.message.id(); // its duplicates get no attempts of their own
     }
-    if (++finished == rows.size() || deadLettered != null) {
-      end(null);
+    if (++finishedCount == rowsByMessage.size() || deadLetteredId != null) {
+      endLease(null);
     }
   }
 
@@ -140,11 +146,11 @@ final class LeasedKey implements InFlightMessage.Source {
    *
    * @param next null to continue at once
    */
-  synchronized void end(@Nullable Wait next) {
-    wait = next;
-    over = true;
+  synchronized void endLease(@Nullable Wait next) {
+    waitAfterRelease = next;
+    hasEnded = true;
     lane.close();
-    ended.run();
+    onEnded.run();
   }
 
   /**
@@ -152,16 +158,18 @@ final class LeasedKey implements InFlightMessage.Source {
    * becomes the first one, which the next lease and an operator see.
    */
   synchronized void endAfterFailure(InFlightMessage message, Wait next) {
-    if (rows.keySet().stream().takeWhile(one -> one != message).anyMatch(one -> !one.isDone())) {
-      toFront = OptionalLong.of(rowOf(message));
+    if (rowsByMessage.keySet().stream()
+        .takeWhile(one -> one != message)
+        .anyMatch(one -> !one.isDone())) {
+      rowToMoveFirst = OptionalLong.of(rowOf(message));
     }
-    end(next);
+    endLease(next);
   }
 
   /** Ends the lease, since all its messages wait for a later one. */
   synchronized void endOutOfTurn(Wait next) {
-    outOfTurn = reason.isEmpty();
-    end(outOfTurn ? next : AT_ONCE); // with a reason, only the first message was leased
+    outOfTurn = lastFailureReason.isEmpty();
+    endLease(outOfTurn ? next : NO_WAIT); // with a reason, only the first message was leased
   }
 
   /** The key, if all leased messages were out of turn; only the first call returns it. */
@@ -176,29 +184,30 @@ final class LeasedKey implements InFlightMessage.Source {
    * has.
    */
   synchronized boolean continueIfIncomplete(long stored) {
-    boolean incomplete = stored > rows.size() - finished + unsaved.size();
+    boolean incomplete =
+        stored > rowsByMessage.size() - finishedCount + unsavedFinishedMessages.size();
     if (incomplete) {
-      wait = AT_ONCE;
+      waitAfterRelease = NO_WAIT;
     }
     return incomplete;
   }
 
   /** Whether no message of the lease is running, or will start. */
   synchronized boolean isOver() {
-    return over || (!lane.isOpen() && lane.running() == 0);
+    return hasEnded || (!lane.isOpen() && lane.runningCount() == 0);
   }
 
   /** The progress that has to be saved, which also releases the lease if that is over. */
-  synchronized Progress progress() {
+  synchronized Progress progressToSave() {
     boolean releases = isOver();
-    List<Long> done = unsaved.stream().map(this::rowOf).toList();
+    List<Long> done = unsavedFinishedMessages.stream().map(this::rowOf).toList();
     if (!releases) {
-      return new Progress(id, token, done, List.of(), null, null);
+      return new Progress(id, leaseToken, done, List.of(), null, null);
     }
     List<Tried> tried = new ArrayList<>();
-    rows.forEach(
+    rowsByMessage.forEach(
         (inFlight, row) -> {
-          int attempts = inFlight.attempts.counted();
+          int attempts = inFlight.attempts.usedAttempts();
           boolean changed =
               attempts != row.content().attempts()
                   || inFlight.attempts.deferrals() != row.content().deferrals();
@@ -206,22 +215,28 @@ final class LeasedKey implements InFlightMessage.Source {
             tried.add(new Tried(row.row(), attempts, inFlight.attempts.deferrals()));
           }
         });
-    Wait atOnce = new Wait(Optional.of(Duration.ZERO), finished > 0 ? "" : reason);
-    return new Progress(id, token, done, tried, deadLettered, wait == null ? atOnce : wait);
+    Wait atOnce = new Wait(Optional.of(Duration.ZERO), finishedCount > 0 ? "" : lastFailureReason);
+    return new Progress(
+        id,
+        leaseToken,
+        done,
+        tried,
+        deadLetteredId,
+        waitAfterRelease == null ? atOnce : waitAfterRelease);
   }
 
   /** The row that becomes the first of the queue with this progress. */
   synchronized OptionalLong rowToMoveFirst(Progress progress) {
-    return progress.release() == null ? OptionalLong.empty() : toFront;
+    return progress.release() == null ? OptionalLong.empty() : rowToMoveFirst;
   }
 
   private long rowOf(InFlightMessage inFlight) {
-    return Objects.requireNonNull(rows.get(inFlight)).row();
+    return Objects.requireNonNull(rowsByMessage.get(inFlight)).row();
   }
 
   /** Forgets progress that was saved, and returns the messages that it removed from the store. */
   synchronized List<InFlightMessage> removeSaved(Progress progress) {
-    List<InFlightMessage> first = unsaved.subList(0, progress.done().size());
+    List<InFlightMessage> first = unsavedFinishedMessages.subList(0, progress.done().size());
     List<InFlightMessage> removed = List.copyOf(first);
     first.clear();
     return removed;

@@ -33,7 +33,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   private static final Logger log = LoggerFactory.getLogger(LongRetries.class);
 
   /** The least time that closing gives the store to save the last progress. */
-  private static final Duration LAST_SAVE = Duration.ofSeconds(2);
+  private static final Duration MIN_CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   private final StoreParts parts;
   private final QueueSteps steps;
@@ -57,7 +57,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
             this::runIteration,
             () -> releaseUnneededQueues(true),
             runner::isIdle,
-            () -> runner.running() > 0));
+            () -> runner.runningCallCount() > 0));
   }
 
   private long runIteration() {
@@ -65,45 +65,45 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     lanes.loadMissingKeys();
     releaseUnneededQueues(false);
     long write = writer.writeDueLanes();
-    return Math.min(Math.min(count, lanes.nextLoad()), Math.min(write, runner.saveAndLease()));
+    return Math.min(Math.min(count, lanes.nextLoadNanos()), Math.min(write, runner.saveAndLease()));
   }
 
-  private void releaseUnneededQueues(boolean away) {
+  private void releaseUnneededQueues(boolean storeUnreachable) {
     lanes.forgetRevoked();
-    writer.returnUnstored(away);
+    writer.returnUnstored(storeUnreachable);
   }
 
   @Override
-  public void arrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
+  public void onMessagesArrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
     if (lanes.recordArrivals(messages, shared, ofTopic)) {
       thread.wake();
     }
   }
 
   @Override
-  public void passedFence(LaneMessages lane, int ofTopic) {
-    KnownKeys known = lanes.of(lane);
+  public void onFencePassed(LaneMessages lane, int ofTopic) {
+    KnownKeys known = lanes.keysOf(lane);
     if (known != null) {
-      known.inherited.recordFence(ofTopic);
+      known.inheritedKeys.recordFence(ofTopic);
       thread.wake();
     }
   }
 
   /** Whether the message must follow stored ones, or that is not known yet. */
   @Override
-  public boolean wants(InFlightMessage message) {
+  public boolean shouldDivert(InFlightMessage message) {
     if (message.source instanceof LeasedKey lease) {
       runner.prepareCall(lease, message);
       return false;
     }
     String key = message.delivery.orderKey();
-    KnownKeys known = key == null || !message.lane.isOpen() ? null : lanes.of(message.lane);
+    KnownKeys known = key == null || !message.lane.isOpen() ? null : lanes.keysOf(message.lane);
     return known != null && (!known.isCompleteFor(message) || known.mayHaveQueue(key));
   }
 
   @Override
-  public void take(KeyQueue queue, InFlightMessage front) {
-    KnownKeys known = lanes.of(front.lane);
+  public void divert(KeyQueue queue, InFlightMessage front) {
+    KnownKeys known = lanes.keysOf(front.lane);
     if (known == null) {
       steps.schedule(queue); // the message's lane was revoked
     } else {
@@ -113,12 +113,12 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   }
 
   /** Diverts the stored messages that an operator has skipped. */
-  public Diversion ofSkipped(DeadLettering deadLetters) {
+  public Diversion skippedMessageDiversion(DeadLettering deadLetters) {
     return new SkippedMessages(deadLetters);
   }
 
   @Override
-  public boolean takes(InFlightMessage front, Duration delay, Throwable failure) {
+  public boolean wouldStore(InFlightMessage front, Duration delay, Throwable failure) {
     if (failure instanceof Deferral) {
       return false;
     }
@@ -128,15 +128,15 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     // In memory it is retried as soon as the awaited message arrives. But after a growth that one
     // may be in a new lane, which starts only when this message has left the broker.
     return failure instanceof OutOfTurn
-        ? front.lane.holdsUpNewLanes(front) && parts.settings().enters()
-        : parts.settings().isLong(delay);
+        ? front.lane.holdsUpNewLanes(front) && parts.settings().acceptsNewKeys()
+        : parts.settings().isLongEnoughToStore(delay);
   }
 
   @Override
-  public boolean parks(InFlightMessage front) {
-    return parts.settings().maxParked() > 0
+  public boolean wouldPark(InFlightMessage front) {
+    return parts.settings().maxParkedKeys() > 0
         && front.delivery.key() != null
-        && (front.source instanceof LeasedKey || parts.settings().enters());
+        && (front.source instanceof LeasedKey || parts.settings().acceptsNewKeys());
   }
 
   /**
@@ -162,7 +162,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
             log.warn(
                 "{} failed permanently, so its key is to be parked in the retry store. Fix the"
                     + " cause and retry it, or skip or edit the message: see bowline retries",
-                front.about(),
+                front.describeForLog(),
                 failure));
   }
 
@@ -173,11 +173,11 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
       } else {
         lease.endAfterFailure(front, wait);
       }
-      front.end();
+      front.endWork();
       return;
     }
-    front.end();
-    KnownKeys known = lanes.of(front.lane);
+    front.endWork();
+    KnownKeys known = lanes.keysOf(front.lane);
     if (known == null) {
       steps.schedule(queue); // the message's lane was revoked
     } else {
@@ -187,12 +187,12 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   }
 
   /** The stored messages that are being handled. */
-  public List<InFlightMessage> current() {
-    return runner.current();
+  public List<InFlightMessage> currentMessages() {
+    return runner.currentMessages();
   }
 
   /** The store, as something that this member can be cut off from. */
-  public NeededStore needed() {
+  public NeededStore asNeededStore() {
     return new NeededRetryStore(parts.state(), lanes);
   }
 
@@ -215,8 +215,8 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   }
 
   /** Stops or resumes the handling of stored messages. */
-  public void suspend(boolean now) {
-    runner.suspend(now);
+  public void setSuspended(boolean suspended) {
+    runner.setSuspended(suspended);
   }
 
   /** Starts no more stored messages. */
@@ -232,7 +232,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
    */
   public int close(Duration longest) {
     stopRunning();
-    thread.close(longest.compareTo(LAST_SAVE) < 0 ? LAST_SAVE : longest);
-    return runner.running();
+    thread.close(longest.compareTo(MIN_CLOSE_TIMEOUT) < 0 ? MIN_CLOSE_TIMEOUT : longest);
+    return runner.runningCallCount();
   }
 }

@@ -25,14 +25,18 @@ record NeededRetryStore(StoreState state, KnownLanes lanes) implements NeededSto
   }
 
   @Override
-  public boolean explains(Standstill standstill) {
-    return !standstill.handling()
-        && lanes.all().stream()
-            .anyMatch(known -> waits(known, standstill.full().test(known.lane.lane)));
+  public boolean canExplain(Standstill standstill) {
+    return !standstill.handlerRunning()
+        && lanes.keysOfAllLanes().stream()
+            .anyMatch(
+                known ->
+                    isLaneWaitingForStore(known, standstill.fullLanes().test(known.lane.lane)));
   }
 
-  private static boolean waits(KnownKeys known, boolean full) {
-    for (InFlightMessage message = known.lane.oldest(); message != null; message = message.next) {
+  private static boolean isLaneWaitingForStore(KnownKeys known, boolean full) {
+    for (InFlightMessage message = known.lane.oldest();
+        message != null;
+        message = message.nextInLane) {
       if (message.awaitsStore && (full || !known.isCompleteFor(message))) {
         return true;
       }

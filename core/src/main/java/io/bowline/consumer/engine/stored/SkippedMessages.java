@@ -10,15 +10,15 @@ import io.bowline.consumer.engine.held.KeyQueue;
 /** Dead-letters the stored messages that an operator has skipped. */
 record SkippedMessages(DeadLettering deadLetters) implements Diversion {
   @Override
-  public boolean wants(InFlightMessage message) {
+  public boolean shouldDivert(InFlightMessage message) {
     return message.source instanceof LeasedKey lease && lease.isSkipped(message);
   }
 
   @Override
-  public void take(KeyQueue queue, InFlightMessage front) {
-    String reason = ((LeasedKey) front.source).reason;
+  public void divert(KeyQueue queue, InFlightMessage front) {
+    String reason = ((LeasedKey) front.source).lastFailureReason;
     String last = reason.isEmpty() ? "" : ". Its last failure: " + reason;
-    deadLetters.sendUncalled(
+    deadLetters.deadLetterWithoutCall(
         queue, front, new Unprocessable("It was skipped in the retry store" + last));
   }
 }

@@ -25,10 +25,10 @@ public final class StoreAssembly {
   private static final Logger log = LoggerFactory.getLogger(StoreAssembly.class);
 
   /** How many messages of a stored key are leased at once, unless batches are larger. */
-  private static final int LEASED_OF_KEY = 100;
+  private static final int LEASED_MESSAGES_PER_KEY = 100;
 
   /** How many stored keys are leased for each handler, so that none waits for the store. */
-  private static final int LEASED_PER_HANDLER = 4;
+  private static final int LEASED_KEYS_PER_HANDLER = 4;
 
   private static final int MAX_LEASED_KEYS = 1_000;
 
@@ -36,7 +36,7 @@ public final class StoreAssembly {
   private final SubscriptionSpec spec;
   private final StoreSettings settings;
   private final SteadyClock clock;
-  private final String who;
+  private final String consumerName;
   private final StoreState state;
 
   /** Asks the store once, so that a missing table is reported before anything is started. */
@@ -51,50 +51,51 @@ public final class StoreAssembly {
     this.spec = spec;
     this.settings = settings;
     this.clock = clock;
-    this.who = "Consumer " + spec.group() + " of " + spec.topic();
-    if (settings.enters() && settings.maxParked() == 0) {
+    this.consumerName = "Consumer " + spec.group() + " of " + spec.topic();
+    if (settings.acceptsNewKeys() && settings.maxParkedKeys() == 0) {
       requireLongRetries(retry, deadLetters);
     }
     this.state =
-        new StoreState(who, settings, settings.store().keys(spec.topic(), spec.group()), clock);
+        new StoreState(
+            consumerName, settings, settings.store().keys(spec.topic(), spec.group()), clock);
   }
 
   private void requireLongRetries(Retry retry, boolean deadLetters) {
     String advice =
         "Give retryStore a shorter time, give retry more attempts or a longer back-off, or add"
             + " parkKey()";
-    if (!settings.isLong(retry.longest())) {
+    if (!settings.isLongEnoughToStore(retry.longest())) {
       throw new IllegalStateException(
           "%s is not started: its retry store would never be used, since no back-off is longer than %s. %s"
-              .formatted(who, Durations.words(retry.longest()), advice));
+              .formatted(consumerName, Durations.format(retry.longest()), advice));
     }
     Duration last = retry.longestWait(retry.limit()).minus(retry.longestWait(retry.limit() - 1));
-    if (deadLetters && !settings.isLong(last)) {
+    if (deadLetters && !settings.isLongEnoughToStore(last)) {
       log.warn(
           "{} uses its retry store only for postponed messages: a failing one is dead-lettered"
               + " after {} attempts, whose longest back-off is {}. {}",
-          who,
+          consumerName,
           retry.limit(),
-          Durations.words(last),
+          Durations.format(last),
           advice);
     }
   }
 
   /** How much a consumer with these settings leases at the same time. */
-  public static RetryQueues.Limits allowance(int concurrency, int batch, long maxBytes) {
+  public static RetryQueues.Limits leaseLimits(int concurrency, int batch, long maxBytes) {
     return new RetryQueues.Limits(
-        (int) Math.min(MAX_LEASED_KEYS, (long) LEASED_PER_HANDLER * concurrency),
-        Math.max(LEASED_OF_KEY, batch),
+        (int) Math.min(MAX_LEASED_KEYS, (long) LEASED_KEYS_PER_HANDLER * concurrency),
+        Math.max(LEASED_MESSAGES_PER_KEY, batch),
         Math.max(1, maxBytes / 4));
   }
 
-  /** Why the retry store makes the consumer DEGRADED: see {@link StoreState#reasons}. */
-  public List<String> reasons(Duration standstill) {
-    return state.reasons(standstill);
+  /** Why the retry store makes the consumer DEGRADED: see {@link StoreState#healthReasons}. */
+  public List<String> healthReasons(Duration standstill) {
+    return state.healthReasons(standstill);
   }
 
   /** The store's part of the consumer, not started yet. */
-  public LongRetries retries(
+  public LongRetries createLongRetries(
       Supplier<RetryQueues.Limits> allowance,
       QueueSteps steps,
       Gate gate,
@@ -112,37 +113,37 @@ public final class StoreAssembly {
             gate,
             broker.machine(),
             clock,
-            meters::acknowledged,
-            failure -> monitor.otherThreadDied("the thread of its retry store", failure));
+            meters::countSettledMessage,
+            failure -> monitor.onOtherThreadDied("the thread of its retry store", failure));
     LongRetries retries = new LongRetries(parts, steps);
-    monitor.watch(retries::current, () -> state.summary().keys() > 0);
+    monitor.watchNonBrokerMessages(retries::currentMessages, () -> state.summary().keys() > 0);
     return retries;
   }
 
   private void registerMeters(ConsumerMeters meters) {
-    meters.count(
+    meters.registerEndingCounter(
         Ending.STORED, "bowline.retrystore.stored", "Messages acknowledged after they were stored");
-    meters.ofGroup(
+    meters.registerGroupGauge(
         "bowline.retrystore.messages",
         "messages",
         "Messages in the retry store",
         () -> state.summary().messages());
-    meters.ofGroup(
+    meters.registerGroupGauge(
         "bowline.retrystore.keys",
         "keys",
         "Keys in the retry store, parked or not",
         () -> state.summary().keys());
-    meters.ofGroup(
+    meters.registerGroupGauge(
         "bowline.retrystore.parked.keys",
         "keys",
         "Keys that are parked in the retry store",
         () -> state.summary().parked());
-    meters.ofGroup(
+    meters.registerGroupGauge(
         "bowline.retrystore.age",
         "seconds",
         "Age of the oldest message in the retry store",
         () -> state.summary().oldest().toMillis() / 1e3);
-    meters.ofGroup(
+    meters.registerGroupGauge(
         "bowline.retrystore.overdue",
         "seconds",
         "How long the most overdue key has been due",

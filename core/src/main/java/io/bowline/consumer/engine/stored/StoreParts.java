@@ -14,19 +14,19 @@ import java.util.function.Supplier;
  * What the classes of this package work with.
  *
  * @param transport encodes header values of its client
- * @param allowance how much is leased at the same time; it follows the consumer's memory
- * @param removed counts a stored message that is done
- * @param died gets the failure that has ended the store's thread
+ * @param leaseLimits how much is leased at the same time; it follows the consumer's memory
+ * @param onMessageRemoved counts a stored message that is done
+ * @param onThreadDied gets the failure that has ended the store's thread
  */
 record StoreParts(
     String group,
     StoreSettings settings,
     RetryQueues queues,
     StoreState state,
-    Supplier<RetryQueues.Limits> allowance,
+    Supplier<RetryQueues.Limits> leaseLimits,
     Transport transport,
     Gate gate,
     Machine machine,
     SteadyClock clock,
-    Consumer<InFlightMessage> removed,
-    Consumer<Throwable> died) {}
+    Consumer<InFlightMessage> onMessageRemoved,
+    Consumer<Throwable> onThreadDied) {}

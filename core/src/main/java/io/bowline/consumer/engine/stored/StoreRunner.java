@@ -39,56 +39,56 @@ final class StoreRunner {
   private static final Logger log = LoggerFactory.getLogger(StoreRunner.class);
 
   /** How long a lease lasts, and so how long the keys of a dead member wait. */
-  private static final Duration TERM = Duration.ofSeconds(30);
+  private static final Duration LEASE_DURATION = Duration.ofSeconds(30);
 
   /** How often due keys are searched, and progress is saved with a renewal. */
-  private static final long INTERVAL = Duration.ofSeconds(1).toNanos();
+  private static final long POLL_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** How often a lease that was stopped is checked while its last call runs. */
-  private static final long STOP_CHECK = Duration.ofMillis(20).toNanos();
+  private static final long STOP_CHECK_INTERVAL_NANOS = Duration.ofMillis(20).toNanos();
 
   /** The wait of a key whose first message cannot be read; a newer member may take it. */
-  private static final Duration UNREADABLE = Duration.ofMinutes(1);
+  private static final Duration UNREADABLE_MESSAGE_DELAY = Duration.ofMinutes(1);
 
   /** A key is released after this time if its dead letter fails, since another member's may not. */
-  private static final long DEAD_LETTER_WITHIN = ProducerBuilder.DEFAULT_DEADLINE.toNanos();
+  private static final long DEAD_LETTER_TIMEOUT_NANOS = ProducerBuilder.DEFAULT_DEADLINE.toNanos();
 
   /**
    * How long this member leases nothing after it has released a key whose dead letter fails, so
    * that other members find that key first.
    */
-  private static final long YIELD = 3 * INTERVAL;
+  private static final long LEASING_PAUSE_NANOS = 3 * POLL_INTERVAL_NANOS;
 
   /** The most messages of a key that are leased in search of one that others wait for. */
-  private static final int LONGEST_SEARCH = 32_000;
+  private static final int MAX_SEARCHED_MESSAGES = 32_000;
 
   private final StoreParts parts;
   private final QueueSteps steps;
-  private final Runnable wake;
-  private final LaneMessages turns;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final Runnable wakeStoreThread;
+  private final LaneMessages schedulingLane;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
-  /** The current leases, oldest first. Other threads read {@link #published}. */
+  /** The current leases, oldest first. Other threads read {@link #publishedLeases}. */
   private final List<LeasedKey> leases = new ArrayList<>();
 
-  private final Set<LeasedKey> published = ConcurrentHashMap.newKeySet();
+  private final Set<LeasedKey> publishedLeases = ConcurrentHashMap.newKeySet();
   private volatile boolean closing;
   private volatile boolean suspended;
-  private long nextLease;
-  private long nextRenewal;
-  private long yieldUntil;
-  private boolean savingFails;
+  private long nextLeaseNanos;
+  private long nextRenewalNanos;
+  private long leasingPausedUntilNanos;
+  private boolean lastSaveFailed;
   private boolean releaseInDoubt;
 
   /** How many messages of a key are leased; more than usual while a search needs that. */
-  private int messagesOfKey;
+  private int leasedMessagesPerKey;
 
-  StoreRunner(StoreParts parts, QueueSteps steps, Runnable wake) {
+  StoreRunner(StoreParts parts, QueueSteps steps, Runnable wakeStoreThread) {
     this.parts = parts;
-    this.turns = new LaneMessages(-1, parts.group(), false);
+    this.schedulingLane = new LaneMessages(-1, parts.group(), false);
     this.steps = steps;
-    this.wake = wake;
-    this.messagesOfKey = parts.allowance().get().messagesOfQueue();
+    this.wakeStoreThread = wakeStoreThread;
+    this.leasedMessagesPerKey = parts.leaseLimits().get().messagesOfQueue();
   }
 
   /**
@@ -96,20 +96,21 @@ final class StoreRunner {
    * handler thread.
    */
   void prepareCall(LeasedKey lease, InFlightMessage inFlight) {
-    InFlightMessage before = lease.current;
-    if (before == null || !before.hasBegun()) { // else it joins a running batch
-      lease.current = inFlight;
+    InFlightMessage before = lease.currentMessage;
+    if (before == null || !before.isWorkInProgress()) { // else it joins a running batch
+      lease.currentMessage = inFlight;
     }
     if (mustStop(lease) && lease.lane.isOpen()) {
       lease.lane.close();
-      wake.run();
+      wakeStoreThread.run();
     }
   }
 
   private boolean mustStop(LeasedKey lease) {
     return isHalted()
-        || now() >= lease.validUntil
-        || (lease.awaitsDeadLetter() && now() - lease.leasedAt >= DEAD_LETTER_WITHIN);
+        || nowNanos() >= lease.validUntilNanos
+        || (lease.awaitsDeadLetter()
+            && nowNanos() - lease.leasedAtNanos >= DEAD_LETTER_TIMEOUT_NANOS);
   }
 
   private boolean isHalted() {
@@ -117,17 +118,17 @@ final class StoreRunner {
   }
 
   /** The messages that are being handled, for any thread. */
-  List<InFlightMessage> current() {
-    return published.stream()
-        .map(lease -> lease.current)
+  List<InFlightMessage> currentMessages() {
+    return publishedLeases.stream()
+        .map(lease -> lease.currentMessage)
         .filter(Objects::nonNull)
         .filter(inFlight -> !inFlight.isDone())
         .toList();
   }
 
   /** How many calls are running, for any thread. */
-  int running() {
-    return turns.running();
+  int runningCallCount() {
+    return schedulingLane.runningCount();
   }
 
   /** Starts no more messages; for any thread. */
@@ -136,7 +137,7 @@ final class StoreRunner {
   }
 
   /** Stops or resumes the handling of stored messages. For any thread. */
-  void suspend(boolean now) {
+  void setSuspended(boolean now) {
     suspended = now;
   }
 
@@ -144,42 +145,43 @@ final class StoreRunner {
     return leases.isEmpty();
   }
 
-  private long now() {
+  private long nowNanos() {
     return parts.clock().nanos();
   }
 
   /** Saves progress and leases keys; returns when there is more to do. */
   long saveAndLease() {
     if (leases.isEmpty() && parts.state().summary().keys() == 0) {
-      messagesOfKey = parts.allowance().get().messagesOfQueue();
+      leasedMessagesPerKey = parts.leaseLimits().get().messagesOfQueue();
     }
     leases.stream().filter(this::mustStop).forEach(lease -> lease.lane.close());
     saveDueProgress();
     Limits room = leasableLimits();
-    if (room != null && now() >= nextLease) {
+    if (room != null && nowNanos() >= nextLeaseNanos) {
       leaseDueKeys(room);
     }
-    long next = leases.isEmpty() ? now() + INTERVAL : nextRenewal;
+    long next = leases.isEmpty() ? nowNanos() + POLL_INTERVAL_NANOS : nextRenewalNanos;
     if (leases.stream().anyMatch(lease -> !lease.lane.isOpen())) {
-      next = Math.min(next, now() + STOP_CHECK);
+      next = Math.min(next, nowNanos() + STOP_CHECK_INTERVAL_NANOS);
     }
-    return leasableLimits() == null ? next : Math.min(next, nextLease);
+    return leasableLimits() == null ? next : Math.min(next, nextLeaseNanos);
   }
 
   private void saveDueProgress() {
-    long asked = now();
-    boolean renews = asked >= nextRenewal;
+    long asked = nowNanos();
+    boolean renews = asked >= nextRenewalNanos;
     if (renews) {
-      nextRenewal = asked + INTERVAL;
-    } else if (savingFails) {
+      nextRenewalNanos = asked + POLL_INTERVAL_NANOS;
+    } else if (lastSaveFailed) {
       return;
     }
     List<LeasedKey> due = leases.stream().filter(lease -> renews || lease.isOver()).toList();
     due.forEach(this::widenSearchIfOutOfTurn);
-    releaseInDoubt = !savingFails && !due.isEmpty();
-    savingFails = !due.isEmpty() && !saveProgress(due, asked);
-    releaseInDoubt &= savingFails; // for one interval only: a locked key must not stop all others
-    if (savingFails && due.size() > 1) {
+    releaseInDoubt = !lastSaveFailed && !due.isEmpty();
+    lastSaveFailed = !due.isEmpty() && !saveProgress(due, asked);
+    releaseInDoubt &=
+        lastSaveFailed; // for one interval only: a locked key must not stop all others
+    if (lastSaveFailed && due.size() > 1) {
       due.forEach(
           lease -> saveProgress(List.of(lease), asked)); // so that one locked key stops no other
     }
@@ -188,21 +190,23 @@ final class StoreRunner {
   /** If all leased messages of a key wait for a later one, the next lease takes twice as many. */
   private void widenSearchIfOutOfTurn(LeasedKey lease) {
     String key = lease.takeKeyOutOfTurn().orElse(null);
-    if (key == null || lease.limit >= LONGEST_SEARCH) {
+    if (key == null || lease.maxMessages >= MAX_SEARCHED_MESSAGES) {
       return;
     }
     Runnable count =
         () -> {
           long stored = parts.state().keys().find(key).map(StoredKey::messages).orElse(0L);
           if (lease.continueIfIncomplete(stored)) {
-            messagesOfKey = Math.max(messagesOfKey, Math.min(LONGEST_SEARCH, 2 * lease.limit));
+            leasedMessagesPerKey =
+                Math.max(
+                    leasedMessagesPerKey, Math.min(MAX_SEARCHED_MESSAGES, 2 * lease.maxMessages));
           }
         };
     parts.state().tryCall("count the messages of a key in the retry store", count);
   }
 
   private boolean saveProgress(List<LeasedKey> due, long asked) {
-    List<Progress> progress = due.stream().map(LeasedKey::progress).toList();
+    List<Progress> progress = due.stream().map(LeasedKey::progressToSave).toList();
     Map<String, Long> toFront = new HashMap<>();
     for (int i = 0; i < due.size(); i++) {
       LeasedKey lease = due.get(i);
@@ -213,7 +217,7 @@ final class StoreRunner {
         .tryCall(
             "save progress in the retry store",
             () -> {
-              Set<String> lost = parts.queues().update(TERM, progress, toFront);
+              Set<String> lost = parts.queues().update(LEASE_DURATION, progress, toFront);
               for (int i = 0; i < due.size(); i++) {
                 applySavedProgress(due.get(i), progress.get(i), lost, asked);
               }
@@ -224,24 +228,26 @@ final class StoreRunner {
       LeasedKey lease, Progress progress, Set<String> lost, long asked) {
     List<InFlightMessage> removed = lease.removeSaved(progress);
     if (!lost.contains(lease.id)) {
-      removed.forEach(parts.removed());
+      removed.forEach(parts.onMessageRemoved());
     }
     Wait release = progress.release();
     if (release != null) {
       leases.remove(lease);
-      published.remove(lease);
+      publishedLeases.remove(lease);
       // One pause of leasing must not directly follow another, or many failing dead letters
       // would stop all other keys.
-      if (lease.awaitsDeadLetter() && now() - yieldUntil >= INTERVAL) {
-        yieldUntil = now() + YIELD;
+      if (lease.awaitsDeadLetter() && nowNanos() - leasingPausedUntilNanos >= POLL_INTERVAL_NANOS) {
+        leasingPausedUntilNanos = nowNanos() + LEASING_PAUSE_NANOS;
       }
       release
           .delay()
-          .ifPresent(delay -> nextLease = Math.min(nextLease, now() + SteadyClock.nanos(delay)));
+          .ifPresent(
+              delay ->
+                  nextLeaseNanos = Math.min(nextLeaseNanos, nowNanos() + SteadyClock.nanos(delay)));
     } else if (lost.contains(lease.id)) {
       lease.lane.close();
     } else {
-      lease.validUntil = asked + LeaseMargin.usableNanos(TERM);
+      lease.validUntilNanos = asked + LeaseMargin.usableNanos(LEASE_DURATION);
     }
   }
 
@@ -250,42 +256,43 @@ final class StoreRunner {
    * could be leased again before it has ended here.
    */
   private @Nullable Limits leasableLimits() {
-    if (isHalted() || releaseInDoubt || now() < yieldUntil) {
+    if (isHalted() || releaseInDoubt || nowNanos() < leasingPausedUntilNanos) {
       return null;
     }
-    Limits all = parts.allowance().get();
+    Limits all = parts.leaseLimits().get();
     int keys = all.queues() - leases.size();
     long bytes = all.bytes() - leases.stream().mapToLong(lease -> lease.bytes).sum();
-    return keys > 0 && bytes > 0 ? new Limits(keys, messagesOfKey, bytes) : null;
+    return keys > 0 && bytes > 0 ? new Limits(keys, leasedMessagesPerKey, bytes) : null;
   }
 
   private void leaseDueKeys(Limits room) {
-    long asked = now();
+    long asked = nowNanos();
     long token = parts.machine().random().nextLong();
-    nextLease = asked + INTERVAL;
+    nextLeaseNanos = asked + POLL_INTERVAL_NANOS;
     parts
         .state()
         .tryCall(
             "lease keys in the retry store",
             () -> {
-              List<Leased> due = parts.queues().lease(token, TERM, room);
+              List<Leased> due = parts.queues().lease(token, LEASE_DURATION, room);
               due.forEach(leased -> startLeasedKey(leased, token, asked));
               if (leasableLimits() == null) {
-                nextLease = asked; // more may be due, as soon as there is room
+                nextLeaseNanos = asked; // more may be due, as soon as there is room
               }
             });
   }
 
   private void startLeasedKey(Leased leased, long token, long asked) {
-    LeasedKey lease = new LeasedKey(leased, token, asked, messagesOfKey, turns, wake);
-    lease.validUntil = asked + LeaseMargin.usableNanos(TERM);
+    LeasedKey lease =
+        new LeasedKey(leased, token, asked, leasedMessagesPerKey, schedulingLane, wakeStoreThread);
+    lease.validUntilNanos = asked + LeaseMargin.usableNanos(LEASE_DURATION);
     // An earlier lease of the key was lost, and its last call is still running.
     boolean runs = leases.stream().anyMatch(earlier -> earlier.id.equals(leased.id()));
     if (runs) {
       return; // the key is due again when this lease expires
     }
     leases.add(lease);
-    published.add(lease);
+    publishedLeases.add(lease);
     try {
       for (StoredMessage row : leased.messages()) {
         lease.add(row, parts);
@@ -297,20 +304,23 @@ final class StoreRunner {
         return;
       }
     }
-    KeyQueue queue = steps.scheduler().apart(lease.messages(), turns);
-    queue.callEnded(leased.reason().isEmpty());
+    KeyQueue queue = steps.scheduler().createDetachedQueue(lease.messages(), schedulingLane);
+    queue.onCallEnded(leased.reason().isEmpty());
     steps.schedule(queue);
   }
 
   private void postponeUnreadable(LeasedKey lease, StoredMessage row, RuntimeException unreadable) {
-    lease.end(new Wait(Optional.of(UNREADABLE), UserText.shown(unreadable.toString(), 200)));
-    if (warnings.allows("unreadable")) {
+    lease.endLease(
+        new Wait(
+            Optional.of(UNREADABLE_MESSAGE_DELAY),
+            UserText.truncateAndEscape(unreadable.toString(), 200)));
+    if (warningThrottle.allows("unreadable")) {
       SafeLogging.run(
           () ->
               log.warn(
                   "Message {} of group {} cannot be read from the retry store, and its key waits."
                       + " Logged at most once a minute",
-                  UserText.escaped(row.content().id()),
+                  UserText.escape(row.content().id()),
                   parts.group(),
                   unreadable));
     }

@@ -8,27 +8,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * How a consumer uses its retry store.
  *
- * @param after longer delays are spent in the store; null if no key enters it
+ * @param storeDelaysOver longer delays are spent in the store; null if no key enters it
  * @param maxKeys the most stored keys of the group
  * @param maxMessages the most stored messages of the group
- * @param maxParked the most parked keys of the group; 0 if keys are never parked
- * @param tooOld the age from which a stored message is reported
+ * @param maxParkedKeys the most parked keys of the group; 0 if keys are never parked
+ * @param reportOlderThan the age from which a stored message is reported
  */
 public record StoreSettings(
     RetryStore store,
-    @Nullable Duration after,
+    @Nullable Duration storeDelaysOver,
     int maxKeys,
     int maxMessages,
-    int maxParked,
-    Duration tooOld) {
+    int maxParkedKeys,
+    Duration reportOlderThan) {
 
   /** Whether keys enter the store; if not, it is only drained. */
-  public boolean enters() {
-    return after != null;
+  public boolean acceptsNewKeys() {
+    return storeDelaysOver != null;
   }
 
   /** Whether a message spends this delay in the store. */
-  public boolean isLong(Duration delay) {
-    return after != null && delay.compareTo(after) > 0;
+  public boolean isLongEnoughToStore(Duration delay) {
+    return storeDelaysOver != null && delay.compareTo(storeDelaysOver) > 0;
   }
 }

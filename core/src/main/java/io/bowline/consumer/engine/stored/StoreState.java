@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.stored;
 
-import static io.bowline.engine.Durations.words;
-
 import io.bowline.consumer.engine.handling.SafeLogging;
+import io.bowline.engine.Durations;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Plural;
 import io.bowline.retry.SteadyClock;
@@ -24,43 +23,44 @@ import org.slf4j.LoggerFactory;
  */
 public final class StoreState {
   private static final Logger log = LoggerFactory.getLogger(StoreState.class);
-  private static final long SECOND = 1_000_000_000;
+  private static final long NANOS_PER_SECOND = 1_000_000_000;
 
   /** Up to so many keys are counted every second; more of them every 10 s. */
-  private static final int FEW_KEYS = 1_000;
+  private static final int MAX_KEYS_FOR_FREQUENT_COUNT = 1_000;
 
   /** A call of the store that has lasted so long is reported. */
-  private static final long SLOW_CALL = 5 * SECOND;
+  private static final long SLOW_CALL_NANOS = 5 * NANOS_PER_SECOND;
 
   /** A call that failed although the store can be reached is reported for so long. */
-  private static final long REFUSAL_SHOWN = 30 * SECOND;
+  private static final long REFUSAL_REPORTED_FOR_NANOS = 30 * NANOS_PER_SECOND;
 
-  private static final Duration OVERDUE = Duration.ofMinutes(1);
+  private static final Duration OVERDUE_THRESHOLD = Duration.ofMinutes(1);
   private static final long NO_CALL = Long.MAX_VALUE;
 
-  private final String who;
+  private final String consumerName;
   private final StoreSettings settings;
   private final StoredKeys keys;
   private final SteadyClock clock;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** The last count, with what this member has added since. */
   private volatile Summary summary;
 
-  private volatile long callingSince = NO_CALL;
+  private volatile long unansweredSinceNanos = NO_CALL;
   private volatile @Nullable Failure outage;
-  private volatile @Nullable Failure refusal;
-  private long nextCount;
+  private volatile @Nullable Failure lastRefusal;
+  private long nextCountNanos;
 
-  private record Failure(String type, long at) {}
+  private record Failure(String type, long atNanos) {}
 
   /**
    * Counts what is stored.
    *
    * @throws RuntimeException of the store, if it cannot be used
    */
-  public StoreState(String who, StoreSettings settings, StoredKeys keys, SteadyClock clock) {
-    this.who = who;
+  public StoreState(
+      String consumerName, StoreSettings settings, StoredKeys keys, SteadyClock clock) {
+    this.consumerName = consumerName;
     this.settings = settings;
     this.keys = keys;
     this.clock = clock;
@@ -90,7 +90,7 @@ public final class StoreState {
       return true;
     } catch (RuntimeException | Error failure) { // the store may be user code
       countStored();
-      refusal = new Failure(what + " by " + failure.getClass().getName(), clock.nanos());
+      lastRefusal = new Failure(what + " by " + failure.getClass().getName(), clock.nanos());
       warnOncePerMinute(
           what, "{} failed to {}, and tries again. Logged at most once a minute", what, failure);
       return false;
@@ -102,36 +102,41 @@ public final class StoreState {
    * time.
    */
   private void runTimed(Runnable call) {
-    callingSince = Math.min(callingSince, clock.nanos());
+    unansweredSinceNanos = Math.min(unansweredSinceNanos, clock.nanos());
     call.run();
-    callingSince = NO_CALL;
+    unansweredSinceNanos = NO_CALL;
   }
 
   /** Counts again if that is due, or the store was away; returns when it is due next. */
   long countIfDue() {
-    if (outage != null || clock.nanos() >= nextCount) {
+    if (outage != null || clock.nanos() >= nextCountNanos) {
       countStored();
     }
-    return nextCount;
+    return nextCountNanos;
   }
 
   private void countStored() {
     runTimed(() -> summary = keys.summary());
-    nextCount = clock.nanos() + (summary.keys() <= FEW_KEYS ? SECOND : 10 * SECOND);
+    nextCountNanos =
+        clock.nanos()
+            + (summary.keys() <= MAX_KEYS_FOR_FREQUENT_COUNT
+                ? NANOS_PER_SECOND
+                : 10 * NANOS_PER_SECOND);
     if (outage != null) {
       outage = null;
-      log.info("{} reaches its retry store again", who);
+      log.info("{} reaches its retry store again", consumerName);
     }
   }
 
   boolean isAnswering() {
-    return outage == null && clock.nanos() - SLOW_CALL < callingSince;
+    return outage == null && clock.nanos() - SLOW_CALL_NANOS < unansweredSinceNanos;
   }
 
   /** Records and logs that the store cannot be reached. */
   void recordOutage(Throwable failure) {
     Failure before = outage;
-    outage = new Failure(failure.getClass().getName(), before == null ? clock.nanos() : before.at);
+    outage =
+        new Failure(failure.getClass().getName(), before == null ? clock.nanos() : before.atNanos);
     warnOncePerMinute(
         "away",
         "{} cannot reach its retry store: {}. Logged at most once a minute",
@@ -140,8 +145,8 @@ public final class StoreState {
   }
 
   private void warnOncePerMinute(String cause, String format, String detail, Throwable failure) {
-    if (warnings.allows(cause)) {
-      SafeLogging.run(() -> log.warn(format, who, detail, failure));
+    if (warningThrottle.allows(cause)) {
+      SafeLogging.run(() -> log.warn(format, consumerName, detail, failure));
     }
   }
 
@@ -166,7 +171,7 @@ public final class StoreState {
   }
 
   long roomForParked() {
-    return settings.maxParked() - summary.parked();
+    return settings.maxParkedKeys() - summary.parked();
   }
 
   /**
@@ -174,7 +179,7 @@ public final class StoreState {
    *
    * @param standstill how long a message may fail before that is reported
    */
-  public List<String> reasons(Duration standstill) {
+  public List<String> healthReasons(Duration standstill) {
     List<String> reasons = new ArrayList<>();
     addFailureReasons(reasons);
     Summary now = summary;
@@ -187,7 +192,7 @@ public final class StoreState {
     }
     if (now.parked() > 0) {
       String limit =
-          settings.maxParked() > 0 && roomForParked() <= 0
+          settings.maxParkedKeys() > 0 && roomForParked() <= 0
               ? ", which is the limit of parkKey, so further ones keep being retried"
               : "";
       reasons.add(
@@ -203,13 +208,13 @@ public final class StoreState {
                   + " ago. For the reasons, see bowline retries",
               waiting, waiting == 1 ? "key waits" : "keys wait", inWholeSeconds(now.oldest())));
     }
-    if (now.overdue().compareTo(OVERDUE) >= 0) {
+    if (now.overdue().compareTo(OVERDUE_THRESHOLD) >= 0) {
       reasons.add(
           "a key in the retry store has been due for "
               + inWholeSeconds(now.overdue())
               + ": the members are paused, or need more concurrency");
     }
-    if (now.oldest().compareTo(settings.tooOld()) > 0) {
+    if (now.oldest().compareTo(settings.reportOlderThan()) > 0) {
       reasons.add(
           "a message has been in the retry store for "
               + inWholeSeconds(now.oldest())
@@ -220,26 +225,26 @@ public final class StoreState {
 
   private void addFailureReasons(List<String> reasons) {
     long now = clock.nanos();
-    long since = callingSince;
+    long since = unansweredSinceNanos;
     Failure away = outage;
-    Failure refused = refusal;
+    Failure refused = lastRefusal;
     String effect = ": messages that need it stay at the broker. The WARNs in the log say why";
     if (away != null) {
-      String span = inWholeSeconds(Duration.ofNanos(now - away.at));
+      String span = inWholeSeconds(Duration.ofNanos(now - away.atNanos));
       reasons.add("the retry store has been unreachable for " + span + " by " + away.type + effect);
-    } else if (since != NO_CALL && now - since >= SLOW_CALL) {
+    } else if (since != NO_CALL && now - since >= SLOW_CALL_NANOS) {
       reasons.add(
           "the retry store has not answered for "
               + inWholeSeconds(Duration.ofNanos(now - since))
               + ": messages that need it stay at the broker. Check its database, its connection"
               + " pool, and locks");
-    } else if (refused != null && now - refused.at < REFUSAL_SHOWN) {
+    } else if (refused != null && now - refused.atNanos < REFUSAL_REPORTED_FOR_NANOS) {
       reasons.add("the consumer failed to " + refused.type + effect);
     }
   }
 
   private static String inWholeSeconds(Duration span) {
-    return words(span.truncatedTo(ChronoUnit.SECONDS));
+    return Durations.format(span.truncatedTo(ChronoUnit.SECONDS));
   }
 
   private static String format(String format, Object... values) {

@@ -19,27 +19,30 @@ import org.slf4j.LoggerFactory;
  */
 final class StoreThread {
   private static final Logger log = LoggerFactory.getLogger(StoreThread.class);
-  private static final Retry OUTAGE =
+  private static final Retry OUTAGE_BACKOFF =
       Retry.forever().backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
   private final StoreParts parts;
-  private final BlockingQueue<Boolean> bell = new ArrayBlockingQueue<>(1);
-  private final CountDownLatch stopped = new CountDownLatch(1);
-  private final CountDownLatch ended = new CountDownLatch(1);
+  private final BlockingQueue<Boolean> wakeSignal = new ArrayBlockingQueue<>(1);
+  private final CountDownLatch stopRequested = new CountDownLatch(1);
+  private final CountDownLatch threadEnded = new CountDownLatch(1);
   private volatile boolean started;
   private volatile boolean closing;
 
   /**
    * What the thread does.
    *
-   * @param round does what is due, and returns the time of the next round; it throws if the store
-   *     cannot be reached
-   * @param whileAway does what is possible without the store
-   * @param saved whether nothing is left to save
-   * @param running whether a call of the handler may still add to that
+   * @param runIteration does what is due, and returns the time of the next round; it throws if the
+   *     store cannot be reached
+   * @param runWithoutStore does what is possible without the store
+   * @param isEverythingSaved whether nothing is left to save
+   * @param hasRunningCalls whether a call of the handler may still add to that
    */
   record Work(
-      LongSupplier round, Runnable whileAway, BooleanSupplier saved, BooleanSupplier running) {}
+      LongSupplier runIteration,
+      Runnable runWithoutStore,
+      BooleanSupplier isEverythingSaved,
+      BooleanSupplier hasRunningCalls) {}
 
   StoreThread(StoreParts parts) {
     this.parts = parts;
@@ -52,17 +55,17 @@ final class StoreThread {
             .machine()
             .pool(
                 1,
-                Threads.daemons("bowline-retrystore-" + parts.group()),
+                Threads.daemonFactory("bowline-retrystore-" + parts.group()),
                 new ThreadPoolExecutor.DiscardPolicy());
     pool.execute(
         () -> {
           try {
             runUntilClosed(work);
           } catch (RuntimeException | Error failure) { // while another failure was handled
-            parts.died().accept(failure);
+            parts.onThreadDied().accept(failure);
             log.error("The thread of the retry store of group {} stopped", parts.group(), failure);
           } finally {
-            ended.countDown();
+            threadEnded.countDown();
             pool.shutdown();
           }
         });
@@ -70,23 +73,23 @@ final class StoreThread {
 
   /** Wakes the store's thread for its next iteration. */
   void wake() {
-    bell.offer(true);
+    wakeSignal.offer(true);
   }
 
   private void runUntilClosed(Work work) {
     int failures = 0;
-    while (!isOver(work, failures)) {
+    while (!shouldStop(work, failures)) {
       if (failures > 0) {
         waitAfterFailure(failures);
       }
       try {
         if (failures > 0) {
-          work.whileAway.run();
+          work.runWithoutStore.run();
         }
-        long next = work.round.getAsLong();
+        long next = work.runIteration.getAsLong();
         failures = 0;
-        if (!isOver(work, 0)) {
-          parts.machine().poll(bell, Duration.ofNanos(next - parts.clock().nanos()));
+        if (!shouldStop(work, 0)) {
+          parts.machine().poll(wakeSignal, Duration.ofNanos(next - parts.clock().nanos()));
         }
       } catch (InterruptedException ignored) {
         // Only close() ends this thread.
@@ -102,7 +105,9 @@ final class StoreThread {
    */
   private void waitAfterFailure(int failures) {
     try {
-      parts.machine().await(stopped, OUTAGE.delayAfter(failures, parts.machine().random()));
+      parts
+          .machine()
+          .await(stopRequested, OUTAGE_BACKOFF.delayAfter(failures, parts.machine().random()));
     } catch (InterruptedException ignored) {
       // Only close() ends this thread.
     }
@@ -111,10 +116,11 @@ final class StoreThread {
   /**
    * Closing does not wait for a store that is away: unsaved progress is repeated by another member.
    */
-  private boolean isOver(Work work, int failures) {
-    return stopped.getCount() == 0
+  private boolean shouldStop(Work work, int failures) {
+    return stopRequested.getCount() == 0
         || (closing
-            && (work.saved.getAsBoolean() || (failures > 1 && !work.running.getAsBoolean())));
+            && (work.isEverythingSaved.getAsBoolean()
+                || (failures > 1 && !work.hasRunningCalls.getAsBoolean())));
   }
 
   /** Waits at most this long until nothing is left to save, and ends the thread. */
@@ -123,12 +129,12 @@ final class StoreThread {
     wake();
     try {
       if (started) {
-        parts.machine().await(ended, longest);
+        parts.machine().await(threadEnded, longest);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } finally {
-      stopped.countDown();
+      stopRequested.countDown();
       wake();
     }
   }

@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
  * and those of a lane share a transaction. Confined to the store's thread, except where noted.
  */
 final class StoreWriter {
-  private static final int MAX_KEYS = 200;
+  private static final int MAX_KEYS_PER_WRITE = 200;
   private static final int MAX_MESSAGES_OF_KEY = 500;
-  private static final int MAX_MESSAGES = 2_000;
-  private static final long MAX_BYTES = 4 << 20;
+  private static final int MAX_MESSAGES_PER_WRITE = 2_000;
+  private static final long MAX_BYTES_PER_WRITE = 4 << 20;
 
   /** The waits of a key whose write has failed, or that finds the store full. */
-  private static final Retry AGAIN =
+  private static final Retry WRITE_BACKOFF =
       Retry.forever().backoff(Duration.ofMillis(250), Duration.ofSeconds(5));
 
   private final StoreParts parts;
@@ -45,7 +45,7 @@ final class StoreWriter {
   private final StoreState state;
   private final KnownLanes lanes;
   private final QueueSteps steps;
-  private final Queue<Request> incoming = new ConcurrentLinkedQueue<>();
+  private final Queue<Request> incomingRequests = new ConcurrentLinkedQueue<>();
 
   /** The pending requests: one for each queue, so no more than there are messages in memory. */
   private final List<Request> requests = new ArrayList<>();
@@ -54,32 +54,32 @@ final class StoreWriter {
   private static final class Request {
     final KeyQueue queue;
     final InFlightMessage front;
-    final KnownKeys known;
+    final KnownKeys knownKeys;
 
     /** The wait of a key that enters the store; null if the front only follows stored ones. */
-    final @Nullable Wait entry;
+    final @Nullable Wait waitOfNewKey;
 
     /** When the handler is called again if the key cannot enter. */
-    final long retryAt;
+    final long retryAtNanos;
 
     /** Whether a write has failed, and so may have been made. */
-    boolean inDoubt;
+    boolean writeInDoubt;
 
-    int putOff;
-    long notBefore;
-    boolean over;
+    int postponementCount;
+    long notBeforeNanos;
+    boolean completed;
 
     Request(
         KeyQueue queue,
         InFlightMessage front,
-        KnownKeys known,
-        @Nullable Wait entry,
-        long retryAt) {
+        KnownKeys knownKeys,
+        @Nullable Wait waitOfNewKey,
+        long retryAtNanos) {
       this.queue = queue;
       this.front = front;
-      this.known = known;
-      this.entry = entry;
-      this.retryAt = retryAt;
+      this.knownKeys = knownKeys;
+      this.waitOfNewKey = waitOfNewKey;
+      this.retryAtNanos = retryAtNanos;
     }
 
     @Nullable String key() {
@@ -90,7 +90,7 @@ final class StoreWriter {
   /** The messages that a write takes of a request; none if it only checks that the key exists. */
   private record Part(Request request, List<InFlightMessage> messages) {
     @Nullable Wait waitOfNewKey() {
-      return messages.isEmpty() ? null : request.entry;
+      return messages.isEmpty() ? null : request.waitOfNewKey;
     }
   }
 
@@ -105,7 +105,7 @@ final class StoreWriter {
   /** Takes a queue whose key is stored, or may be; for any thread. */
   void enqueueFollower(KeyQueue queue, InFlightMessage front, KnownKeys known) {
     front.awaitsStore = true;
-    incoming.add(new Request(queue, front, known, null, 0));
+    incomingRequests.add(new Request(queue, front, known, null, 0));
   }
 
   /**
@@ -116,10 +116,11 @@ final class StoreWriter {
   void enqueueNewKey(
       KeyQueue queue, InFlightMessage front, KnownKeys known, Wait wait, Duration otherwise) {
     front.awaitsStore = true;
-    incoming.add(new Request(queue, front, known, wait, now() + SteadyClock.nanos(otherwise)));
+    incomingRequests.add(
+        new Request(queue, front, known, wait, nowNanos() + SteadyClock.nanos(otherwise)));
   }
 
-  private long now() {
+  private long nowNanos() {
     return parts.clock().nanos();
   }
 
@@ -129,29 +130,31 @@ final class StoreWriter {
    * @param away whether the store cannot be reached: keys then spend their delays in memory
    */
   void returnUnstored(boolean away) {
-    for (Request request = incoming.poll(); request != null; request = incoming.poll()) {
+    for (Request request = incomingRequests.poll();
+        request != null;
+        request = incomingRequests.poll()) {
       requests.add(request);
     }
     for (Request request : requests) {
-      if (request.over) {
+      if (request.completed) {
         continue;
       }
       boolean free =
-          request.entry == null
-              ? request.known.isCompleteFor(request.front)
-                  && !request.known.mayHaveQueue(request.key())
-              : (away || request.known.cannotClaim())
-                  && !request.inDoubt
-                  && now() >= request.retryAt;
+          request.waitOfNewKey == null
+              ? request.knownKeys.isCompleteFor(request.front)
+                  && !request.knownKeys.mayHaveQueue(request.key())
+              : (away || request.knownKeys.cannotClaim())
+                  && !request.writeInDoubt
+                  && nowNanos() >= request.retryAtNanos;
       if (free || !request.front.lane.isOpen()) {
         returnToHandlers(request);
       }
     }
-    requests.removeIf(request -> request.over);
+    requests.removeIf(request -> request.completed);
   }
 
   private void returnToHandlers(Request request) {
-    request.over = true;
+    request.completed = true;
     request.front.awaitsStore = false;
     steps.schedule(request.queue);
   }
@@ -160,35 +163,38 @@ final class StoreWriter {
   long writeDueLanes() {
     Map<KnownKeys, List<Request>> due = new LinkedHashMap<>();
     for (Request request : requests) {
-      if (isReady(request) && now() >= request.notBefore) {
-        due.computeIfAbsent(request.known, any -> new ArrayList<>()).add(request);
+      if (isReady(request) && nowNanos() >= request.notBeforeNanos) {
+        due.computeIfAbsent(request.knownKeys, any -> new ArrayList<>()).add(request);
       }
     }
     due.forEach(this::writeLane);
-    requests.removeIf(request -> request.over);
+    requests.removeIf(request -> request.completed);
     return requests.stream()
         .filter(StoreWriter::isReady)
-        .mapToLong(request -> request.notBefore)
+        .mapToLong(request -> request.notBeforeNanos)
         .min()
         .orElse(Long.MAX_VALUE);
   }
 
   private static boolean isReady(Request request) {
-    return request.known.claimed && request.known.isCompleteFor(request.front);
+    return request.knownKeys.claimed && request.knownKeys.isCompleteFor(request.front);
   }
 
   /** Writes the due requests of a lane. A revocation waits for this as for a handler. */
   private void writeLane(KnownKeys known, List<Request> due) {
-    if (known.lane.begin()) {
+    if (known.lane.tryBeginWork()) {
       try {
-        Request suspect = due.stream().filter(request -> request.inDoubt).findFirst().orElse(null);
+        Request suspect =
+            due.stream().filter(request -> request.writeInDoubt).findFirst().orElse(null);
         if (suspect != null) {
           writeAlone(known, suspect);
         }
         appendToStore(
-            known, selectWhatFits(due.stream().filter(one -> !one.over && !one.inDoubt).toList()));
+            known,
+            selectWhatFits(
+                due.stream().filter(one -> !one.completed && !one.writeInDoubt).toList()));
       } finally {
-        known.lane.end();
+        known.lane.endWork();
       }
     }
   }
@@ -205,10 +211,12 @@ final class StoreWriter {
     int count = 0;
     long bytes = 0;
     for (Request request : due) {
-      if (taken.size() == MAX_KEYS || count >= MAX_MESSAGES || bytes >= MAX_BYTES) {
+      if (taken.size() == MAX_KEYS_PER_WRITE
+          || count >= MAX_MESSAGES_PER_WRITE
+          || bytes >= MAX_BYTES_PER_WRITE) {
         break;
       }
-      Wait entry = request.entry;
+      Wait entry = request.waitOfNewKey;
       boolean parks = entry != null && entry.delay().isEmpty();
       if (entry != null && (room <= 0 || keys <= 0 || (parks && parked <= 0))) {
         waitInMemory(request);
@@ -216,21 +224,25 @@ final class StoreWriter {
       }
       int most = (int) Math.min(room, request.key() == null ? 1 : MAX_MESSAGES_OF_KEY);
       List<InFlightMessage> messages =
-          most <= 0 ? List.of() : steps.scheduler().first(request.queue, most, MAX_BYTES - bytes);
+          most <= 0
+              ? List.of()
+              : steps
+                  .scheduler()
+                  .peekFirstMessages(request.queue, most, MAX_BYTES_PER_WRITE - bytes);
       taken.add(new Part(request, messages));
       keys -= entry == null ? 0 : 1;
       parked -= parks ? 1 : 0;
       room -= messages.size();
       count += messages.size();
-      bytes += messages.stream().mapToLong(InFlightMessage::size).sum();
+      bytes += messages.stream().mapToLong(InFlightMessage::sizeBytes).sum();
     }
     return taken;
   }
 
   private void waitInMemory(Request request) {
-    request.over = true;
+    request.completed = true;
     request.front.awaitsStore = false;
-    Duration rest = Duration.ofNanos(Math.max(0, request.retryAt - now()));
+    Duration rest = Duration.ofNanos(Math.max(0, request.retryAtNanos - nowNanos()));
     steps.pause(request.queue, request.front, rest);
   }
 
@@ -239,7 +251,8 @@ final class StoreWriter {
    * harms no other. That one is handled from memory as soon as its key has nothing stored.
    */
   private void writeAlone(KnownKeys known, Request request) {
-    List<InFlightMessage> front = steps.scheduler().first(request.queue, 1, MAX_BYTES);
+    List<InFlightMessage> front =
+        steps.scheduler().peekFirstMessages(request.queue, 1, MAX_BYTES_PER_WRITE);
     if (state.roomForMessages() <= 0 || !appendToStore(known, List.of(new Part(request, front)))) {
       appendToStore(known, List.of(new Part(request, List.of())));
     }
@@ -261,7 +274,8 @@ final class StoreWriter {
     }
     Map<Integer, List<Part>> byLane = new TreeMap<>();
     for (Part part : taken) {
-      int lane = part.request.entry == null ? known.laneOf(part.request.key()) : known.lane.lane;
+      int lane =
+          part.request.waitOfNewKey == null ? known.laneOf(part.request.key()) : known.lane.lane;
       byLane.computeIfAbsent(lane, any -> new ArrayList<>()).add(part);
     }
     boolean written = true;
@@ -269,23 +283,23 @@ final class StoreWriter {
       written &=
           state.tryCall(
               "write to the retry store",
-              () -> appendOrPutOff(known, ofLane.getKey(), ofLane.getValue()));
+              () -> appendOrPostpone(known, ofLane.getKey(), ofLane.getValue()));
     }
     return written;
   }
 
-  private void appendOrPutOff(KnownKeys known, int lane, List<Part> taken) {
+  private void appendOrPostpone(KnownKeys known, int lane, List<Part> taken) {
     Optional<Set<String>> missing;
     try {
       List<Append> appends =
           taken.stream()
               .filter(part -> part.request.key() != null || !part.messages.isEmpty())
-              .map(this::encode)
+              .map(this::toAppend)
               .toList();
-      missing = store.append(lane, known.fence(lane), appends);
+      missing = store.append(lane, known.fencingClaimFor(lane), appends);
     } catch (RuntimeException | Error failure) {
       for (Part part : taken) {
-        part.request.inDoubt |= !part.messages.isEmpty();
+        part.request.writeInDoubt |= !part.messages.isEmpty();
         postponeWrite(part.request);
       }
       throw failure;
@@ -297,24 +311,27 @@ final class StoreWriter {
     }
   }
 
-  private Append encode(Part part) {
-    List<Content> contents = part.messages.stream().map(this::encode).toList();
+  private Append toAppend(Part part) {
+    List<Content> contents = part.messages.stream().map(this::toStoredContent).toList();
     return new Append(part.request.key(), contents, part.waitOfNewKey());
   }
 
-  private Content encode(InFlightMessage inFlight) {
+  private Content toStoredContent(InFlightMessage inFlight) {
     return new Content(
         inFlight.message.id(),
         Envelope.of(inFlight.delivery, Capabilities.headerCodec(parts.transport())::encode),
         inFlight.message.body(),
-        inFlight.attempts.counted(),
+        inFlight.attempts.usedAttempts(),
         inFlight.attempts.deferrals());
   }
 
   private void postponeWrite(Request request) {
-    request.putOff++;
-    request.notBefore =
-        now() + AGAIN.delayAfter(request.putOff, parts.machine().random()).toNanos();
+    request.postponementCount++;
+    request.notBeforeNanos =
+        nowNanos()
+            + WRITE_BACKOFF
+                .delayAfter(request.postponementCount, parts.machine().random())
+                .toNanos();
   }
 
   private void applyAppendResult(Part part, int lane, Set<String> missing) {
@@ -322,9 +339,9 @@ final class StoreWriter {
     String key = request.key();
     if (key == null ? part.messages.isEmpty() : missing.contains(key)) {
       if (key != null) {
-        request.known.remove(lane, key);
+        request.knownKeys.remove(lane, key);
       }
-      if (request.entry == null) {
+      if (request.waitOfNewKey == null) {
         returnToHandlers(request);
       } else {
         waitInMemory(request);

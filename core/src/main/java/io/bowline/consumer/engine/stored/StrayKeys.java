@@ -17,9 +17,9 @@ import java.util.Set;
  */
 final class StrayKeys {
   private final RetryQueues store;
-  private final Map<Integer, Long> versions = new HashMap<>();
-  private final Map<Integer, Set<String>> keys = new HashMap<>();
-  private int lanes;
+  private final Map<Integer, Long> versionsByLane = new HashMap<>();
+  private final Map<Integer, Set<String>> keysByStoredLane = new HashMap<>();
+  private int topicLaneCount;
 
   StrayKeys(RetryQueues store) {
     this.store = store;
@@ -32,28 +32,30 @@ final class StrayKeys {
    * @return by the lanes that have their queues
    */
   Map<Integer, Set<String>> load(int count) {
-    if (count != lanes) {
+    if (count != topicLaneCount) {
       forget();
-      lanes = count;
+      topicLaneCount = count;
     }
-    for (int lane = versions.size(); lane < Math.max(count, TopicSpec.MAX_LANES); lane++) {
-      versions.put(lane, RetryQueues.NO_VERSION);
+    for (int lane = versionsByLane.size(); lane < Math.max(count, TopicSpec.MAX_LANES); lane++) {
+      versionsByLane.put(lane, RetryQueues.NO_VERSION);
     }
-    store.entered(Map.copyOf(versions)).forEach(this::addStrayKeys);
-    return keys;
+    store.entered(Map.copyOf(versionsByLane)).forEach(this::addStrayKeys);
+    return keysByStoredLane;
   }
 
   private void addStrayKeys(int lane, RetryQueues.LaneKeys entered) {
-    versions.put(lane, entered.version());
+    versionsByLane.put(lane, entered.version());
     for (String key : entered.keys()) {
-      if (lanes == 0 || KeyBytes.mayBeBinary(key) || Lanes.of(key, lanes) != lane) {
-        keys.computeIfAbsent(lane, first -> new HashSet<>()).add(key);
+      if (topicLaneCount == 0
+          || KeyBytes.mayBeBinary(key)
+          || Lanes.of(key, topicLaneCount) != lane) {
+        keysByStoredLane.computeIfAbsent(lane, first -> new HashSet<>()).add(key);
       }
     }
   }
 
   void forget() {
-    versions.clear();
-    keys.clear();
+    versionsByLane.clear();
+    keysByStoredLane.clear();
   }
 }

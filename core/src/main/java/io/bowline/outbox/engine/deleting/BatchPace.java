@@ -9,24 +9,24 @@ import java.time.Duration;
  */
 public final class BatchPace {
   /** How many transactions may run without a pause after a quiet time. */
-  private static final int BURST = 8;
+  private static final int MAX_BURST = 8;
 
-  private final long interval;
-  private long dueAt;
+  private final long intervalNanos;
+  private long dueAtNanos;
 
   public BatchPace(Duration interval, long now) {
-    this.interval = interval.toNanos();
-    this.dueAt = now - BURST * this.interval;
+    this.intervalNanos = interval.toNanos();
+    this.dueAtNanos = now - MAX_BURST * this.intervalNanos;
   }
 
   /** When the next transaction may begin. */
-  public long dueAt() {
-    return dueAt;
+  public long dueAtNanos() {
+    return dueAtNanos;
   }
 
   /** Records a transaction, which delays the next one by the interval. */
-  public void spend(long now) {
-    long earliest = now - BURST * interval;
-    dueAt = (dueAt - earliest > 0 ? dueAt : earliest) + interval;
+  public void recordTransaction(long now) {
+    long earliest = now - MAX_BURST * intervalNanos;
+    dueAtNanos = (dueAtNanos - earliest > 0 ? dueAtNanos : earliest) + intervalNanos;
   }
 }

@@ -22,35 +22,38 @@ public final class BatchedDeletes {
   /** The interval of deletions under steady traffic, and after a failure: 250 ms. */
   private static final Duration INTERVAL = Duration.ofMillis(250);
 
-  private final ConfirmedNumbers numbers;
+  private final ConfirmedNumbers confirmedNumbers;
   private final Executor threads;
-  private final LongSupplier nanos;
-  private final LongConsumer durations;
+  private final LongSupplier nanoClock;
+  private final LongConsumer durationListener;
   private final BatchPace pace;
-  private List<Part> waiting = new ArrayList<>();
-  private volatile long retryAt;
+  private List<Part> waitingParts = new ArrayList<>();
+  private volatile long retryAtNanos;
   private boolean urgent;
-  private boolean running;
+  private boolean deletionRunning;
 
   /**
-   * @param durations receives the nanoseconds that each deletion took
+   * @param durationListener receives the nanoseconds that each deletion took
    */
   public BatchedDeletes(
-      ConfirmedNumbers numbers, Executor threads, LongSupplier nanos, LongConsumer durations) {
-    this.numbers = numbers;
+      ConfirmedNumbers confirmedNumbers,
+      Executor threads,
+      LongSupplier nanoClock,
+      LongConsumer durationListener) {
+    this.confirmedNumbers = confirmedNumbers;
     this.threads = threads;
-    this.nanos = nanos;
-    this.durations = durations;
-    this.pace = new BatchPace(INTERVAL, nanos.getAsLong());
-    this.retryAt = nanos.getAsLong();
+    this.nanoClock = nanoClock;
+    this.durationListener = durationListener;
+    this.pace = new BatchPace(INTERVAL, nanoClock.getAsLong());
+    this.retryAtNanos = nanoClock.getAsLong();
   }
 
   /**
    * Confirmed rows of a lane.
    *
-   * @param messages the message ids by row id
+   * @param messageIdsByRow the message ids by row id
    */
-  public record Part(LaneLease lease, Map<Long, String> messages, Listener listener) {}
+  public record Part(LaneLease lease, Map<Long, String> messageIdsByRow, Listener listener) {}
 
   /** Receives the result of a deletion. */
   @FunctionalInterface
@@ -62,37 +65,37 @@ public final class BatchedDeletes {
      * @param failure of the store, after which it is unknown whether the messages were deleted;
      *     null for none
      */
-    void ended(boolean held, @Nullable Throwable failure);
+    void onDeletionEnded(boolean held, @Nullable Throwable failure);
   }
 
   public synchronized void add(Part part) {
-    waiting.add(part);
+    waitingParts.add(part);
     startIfDue();
   }
 
   /** Deletes the waiting rows without the usual interval, for a lane that is blocked by them. */
-  public synchronized void hurry() {
-    urgent = !waiting.isEmpty();
+  public synchronized void deleteWithoutDelay() {
+    urgent = !waitingParts.isEmpty();
     startIfDue();
   }
 
   /** Whether rows await deletion; if so, the reader calls {@link #startIfDue} at intervals. */
   public synchronized boolean hasWaiting() {
-    return !waiting.isEmpty();
+    return !waitingParts.isEmpty();
   }
 
   public synchronized void startIfDue() {
-    long now = nanos.getAsLong();
-    boolean due = now - retryAt >= 0 && (urgent || now - pace.dueAt() >= 0);
-    if (!running && hasWaiting() && due) {
-      running = true;
-      threads.execute(this::run);
+    long now = nanoClock.getAsLong();
+    boolean due = now - retryAtNanos >= 0 && (urgent || now - pace.dueAtNanos() >= 0);
+    if (!deletionRunning && hasWaiting() && due) {
+      deletionRunning = true;
+      threads.execute(this::runDeletion);
     }
   }
 
-  private void run() {
+  private void runDeletion() {
     try {
-      delete(takeWaiting());
+      deleteAndNotify(takeWaiting());
     } finally {
       endDeletion();
     }
@@ -100,34 +103,34 @@ public final class BatchedDeletes {
 
   private synchronized List<Part> takeWaiting() {
     if (!urgent) {
-      pace.spend(nanos.getAsLong());
+      pace.recordTransaction(nanoClock.getAsLong());
     }
     urgent = false;
-    List<Part> taken = waiting;
-    waiting = new ArrayList<>();
+    List<Part> taken = waitingParts;
+    waitingParts = new ArrayList<>();
     return taken;
   }
 
   private synchronized void endDeletion() {
-    running = false;
+    deletionRunning = false;
     startIfDue();
   }
 
-  private void delete(List<Part> parts) {
+  private void deleteAndNotify(List<Part> parts) {
     Set<LaneLease> lost;
     try {
       Map<LaneLease, Map<Long, String>> all = new HashMap<>();
       for (Part part : parts) {
-        all.computeIfAbsent(part.lease, first -> new HashMap<>()).putAll(part.messages);
+        all.computeIfAbsent(part.lease, first -> new HashMap<>()).putAll(part.messageIdsByRow);
       }
-      long begun = nanos.getAsLong();
-      lost = numbers.recordAndFinish(all);
-      durations.accept(nanos.getAsLong() - begun);
+      long begun = nanoClock.getAsLong();
+      lost = confirmedNumbers.recordAndDeleteRows(all);
+      durationListener.accept(nanoClock.getAsLong() - begun);
     } catch (RuntimeException | Error failure) {
-      retryAt = nanos.getAsLong() + INTERVAL.toNanos();
-      parts.forEach(part -> part.listener.ended(true, failure));
+      retryAtNanos = nanoClock.getAsLong() + INTERVAL.toNanos();
+      parts.forEach(part -> part.listener.onDeletionEnded(true, failure));
       return;
     }
-    parts.forEach(part -> part.listener.ended(!lost.contains(part.lease), null));
+    parts.forEach(part -> part.listener.onDeletionEnded(!lost.contains(part.lease), null));
   }
 }

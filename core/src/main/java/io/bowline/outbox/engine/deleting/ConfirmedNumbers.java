@@ -32,45 +32,48 @@ public final class ConfirmedNumbers {
   private static final int MAX_WAITING = 500_000;
 
   /** How long no lane numbers are recorded after their table was found missing: 1 min. */
-  private static final long PAUSE = TimeUnit.MINUTES.toNanos(1);
+  private static final long MISSING_TABLE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final RelayStore store;
-  private final LongSupplier nanos;
-  private final BlockingQueue<Confirmed> waiting = new LinkedBlockingQueue<>(MAX_WAITING);
+  private final LongSupplier nanoClock;
+  private final BlockingQueue<Confirmed> unrecordedNumbers = new LinkedBlockingQueue<>(MAX_WAITING);
   private final OncePerMinute warnings = new OncePerMinute();
-  private volatile long pausedUntil;
+  private volatile long pausedUntilNanos;
   private volatile boolean tableWasMissing;
 
   private record Confirmed(SentChain chain, long number, String messageId) {}
 
-  public ConfirmedNumbers(RelayStore store, LongSupplier nanos) {
+  public ConfirmedNumbers(RelayStore store, LongSupplier nanoClock) {
     this.store = store;
-    this.nanos = nanos;
-    this.pausedUntil = nanos.getAsLong();
+    this.nanoClock = nanoClock;
+    this.pausedUntilNanos = nanoClock.getAsLong();
   }
 
   public void add(SentChain chain, long number, String messageId) {
-    if (nanos.getAsLong() - pausedUntil >= 0) {
-      waiting.offer(new Confirmed(chain, number, messageId));
+    if (nanoClock.getAsLong() - pausedUntilNanos >= 0) {
+      unrecordedNumbers.offer(new Confirmed(chain, number, messageId));
     }
   }
 
   /** Records the waiting numbers, and then deletes the rows. Returns the lost leases. */
-  Set<LaneLease> recordAndFinish(Map<LaneLease, Map<Long, String>> rows) {
+  Set<LaneLease> recordAndDeleteRows(Map<LaneLease, Map<Long, String>> rows) {
     List<Confirmed> taken = new ArrayList<>();
-    waiting.drainTo(taken);
-    Optional<RuntimeException> failure = taken.isEmpty() ? Optional.empty() : record(taken);
+    unrecordedNumbers.drainTo(taken);
+    Optional<RuntimeException> failure =
+        taken.isEmpty() ? Optional.empty() : tryRecordNumbers(taken);
     try {
       Set<LaneLease> lost = store.deleteConfirmed(rows);
-      failure.flatMap(first -> record(taken)).ifPresent(this::giveUp); // the store may be back
+      failure
+          .flatMap(first -> tryRecordNumbers(taken))
+          .ifPresent(this::onRecordingFailed); // the store may be back
       return lost;
     } catch (RuntimeException outage) {
-      failure.ifPresent(first -> taken.forEach(waiting::offer));
+      failure.ifPresent(first -> taken.forEach(unrecordedNumbers::offer));
       throw outage;
     }
   }
 
-  private Optional<RuntimeException> record(List<Confirmed> all) {
+  private Optional<RuntimeException> tryRecordNumbers(List<Confirmed> all) {
     Map<SentChain, Map<Long, String>> chains = new HashMap<>();
     for (Confirmed one : all) {
       chains.computeIfAbsent(one.chain, any -> new HashMap<>()).put(one.number, one.messageId);
@@ -83,19 +86,19 @@ public final class ConfirmedNumbers {
     }
   }
 
-  private void giveUp(RuntimeException failure) {
+  private void onRecordingFailed(RuntimeException failure) {
     if (failure instanceof UnreadableTable table) {
-      pausedUntil = nanos.getAsLong() + PAUSE;
+      pausedUntilNanos = nanoClock.getAsLong() + MISSING_TABLE_PAUSE_NANOS;
       if (!tableWasMissing) {
         tableWasMissing = true;
-        warn(table.summary());
+        warnOfUnrecordedNumbers(table.summary());
       }
     } else if (warnings.allows("numbers")) {
-      warn(failure + ". Logged at most once a minute");
+      warnOfUnrecordedNumbers(failure + ". Logged at most once a minute");
     }
   }
 
-  private void warn(String cause) {
+  private void warnOfUnrecordedNumbers(String cause) {
     log.warn(
         "Outbox {} keeps sent messages without their lane numbers, so a gap among them can be"
             + " resent only by key or time: {}",

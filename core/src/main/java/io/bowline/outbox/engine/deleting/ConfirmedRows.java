@@ -11,51 +11,51 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfirmedRows {
   /** The message ids of all confirmed rows, by row id. */
-  private final Map<Long, String> all = new HashMap<>();
+  private final Map<Long, String> messageIdsByRow = new HashMap<>();
 
   /** The confirmed rows whose deletion has not begun. */
-  private Map<Long, String> waiting = new HashMap<>();
+  private Map<Long, String> awaitingDeletion = new HashMap<>();
 
   public void add(long id, String messageId) {
-    all.put(id, messageId);
-    waiting.put(id, messageId);
+    messageIdsByRow.put(id, messageId);
+    awaitingDeletion.put(id, messageId);
   }
 
   public int count() {
-    return all.size();
+    return messageIdsByRow.size();
   }
 
   /** The message id of a confirmed row; null for any other row. */
-  public @Nullable String messageAt(long id) {
-    return all.get(id);
+  public @Nullable String messageIdAt(long id) {
+    return messageIdsByRow.get(id);
   }
 
   /** The ids of all messages by row, in a map that the caller may change. */
   public Map<Long, String> messageIds() {
-    return new HashMap<>(all);
+    return new HashMap<>(messageIdsByRow);
   }
 
   public boolean hasWaiting() {
-    return !waiting.isEmpty();
+    return !awaitingDeletion.isEmpty();
   }
 
   public boolean isDeleting() {
-    return waiting.size() < all.size();
+    return awaitingDeletion.size() < messageIdsByRow.size();
   }
 
   /** Returns the waiting rows, whose deletion must then be {@linkplain #endDeletion ended}. */
   public Map<Long, String> beginDeletion() {
-    Map<Long, String> begun = waiting;
-    waiting = new HashMap<>();
+    Map<Long, String> begun = awaitingDeletion;
+    awaitingDeletion = new HashMap<>();
     return begun;
   }
 
   /** Forgets the rows if they were deleted; otherwise queues them for the next deletion. */
   public void endDeletion(Map<Long, String> rows, boolean deleted) {
     if (deleted) {
-      rows.keySet().forEach(all::remove);
+      rows.keySet().forEach(messageIdsByRow::remove);
     } else {
-      waiting.putAll(rows);
+      awaitingDeletion.putAll(rows);
     }
   }
 }

@@ -5,20 +5,20 @@ import java.util.function.LongSupplier;
 
 /** Until when the leases of a relay are valid, by the clock of this process. Thread-safe. */
 public final class LeaseTerm {
-  private final LongSupplier nanos;
-  private volatile long until;
+  private final LongSupplier nanoClock;
+  private volatile long validUntilNanos;
 
-  public LeaseTerm(LongSupplier nanos) {
-    this.nanos = nanos;
-    this.until = nanos.getAsLong();
+  public LeaseTerm(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.validUntilNanos = nanoClock.getAsLong();
   }
 
-  public void extendTo(long end) {
-    until = end;
+  public void extendTo(long deadlineNanos) {
+    validUntilNanos = deadlineNanos;
   }
 
   /** Whether the leases have not expired by the local clock; the store may end them earlier. */
-  public boolean isRunning() {
-    return nanos.getAsLong() - until < 0;
+  public boolean isValid() {
+    return nanoClock.getAsLong() - validUntilNanos < 0;
   }
 }

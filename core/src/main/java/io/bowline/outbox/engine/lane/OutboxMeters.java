@@ -12,27 +12,28 @@ import org.jspecify.annotations.Nullable;
 public final class OutboxMeters implements AutoCloseable {
   private final MeterSet meters;
   private final Tags tags;
-  private final Counter sent;
-  private final Counter refused;
+  private final Counter sentCounter;
+  private final Counter refusedCounter;
 
   public OutboxMeters(@Nullable MeterRegistry registry, String outbox) {
     meters = new MeterSet(registry);
     tags = Tags.of("outbox", outbox);
-    sent = meters.counter("bowline.outbox.sent", "Messages that the broker confirmed", tags);
-    refused = meters.counter("bowline.outbox.refused", "Messages that the broker refused", tags);
+    sentCounter = meters.counter("bowline.outbox.sent", "Messages that the broker confirmed", tags);
+    refusedCounter =
+        meters.counter("bowline.outbox.refused", "Messages that the broker refused", tags);
   }
 
   /** Registers a gauge. If several relays of an outbox register it, it reports their maximum. */
   public void registerGauge(String name, @Nullable String unit, DoubleSupplier value) {
-    meters.addLargest(MeterSet.gauge("bowline.outbox." + name, unit, name, tags), value);
+    meters.addMaxGauge(MeterSet.gaugeId("bowline.outbox." + name, unit, name, tags), value);
   }
 
   void countSent() {
-    sent.increment();
+    sentCounter.increment();
   }
 
   void countParked() {
-    refused.increment();
+    refusedCounter.increment();
   }
 
   @Override

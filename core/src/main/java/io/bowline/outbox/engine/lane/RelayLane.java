@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RelayLane implements ReadingLane, SendingLane {
   /** The interval between checks for stalled destinations and keys. */
-  private static final long CHECKED_EVERY = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long STALL_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final int lane;
   private final RelayStore store;
@@ -51,9 +51,9 @@ public final class RelayLane implements ReadingLane, SendingLane {
   private final LongSupplier nanos;
   private final Runnable wakeReader;
   private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger signals = new AtomicInteger();
-  private final AtomicLong confirms = new AtomicLong();
-  private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+  private final AtomicInteger pendingSignals = new AtomicInteger();
+  private final AtomicLong confirmCount = new AtomicLong();
+  private final CompletableFuture<Boolean> releasedForClose = new CompletableFuture<>();
 
   // The following fields are confined to the lane's tasks, except volatile ones and the
   // reader's calls of LaneReads.
@@ -62,18 +62,18 @@ public final class RelayLane implements ReadingLane, SendingLane {
   private final LaneReads reads;
 
   /** The lease under which the rows in the queue were read. */
-  private @Nullable LaneLease readUnder;
+  private @Nullable LaneLease leaseOfQueuedRows;
 
-  private long checked;
+  private long stallsCheckedAtNanos;
 
   /** The bytes of this lane that {@link RelayMemory} counts. */
   private long heldBytes;
 
   private volatile @Nullable LaneLease lease;
-  private volatile boolean leaving;
-  private volatile boolean ending;
+  private volatile boolean releasing;
+  private volatile boolean relayClosing;
   private volatile boolean busy;
-  private volatile boolean overdue;
+  private volatile boolean hasOverdueKeys;
   private volatile List<Stall> stalls = List.of();
 
   /**
@@ -111,22 +111,22 @@ public final class RelayLane implements ReadingLane, SendingLane {
     this.backlogThreads = backlogThreads;
     this.nanos = nanos;
     this.wakeReader = wakeReader;
-    this.checked = nanos.getAsLong();
+    this.stallsCheckedAtNanos = nanos.getAsLong();
     this.queue = new LaneQueue(destinations::of);
-    this.reads = new LaneReads(queue, destinations, pace, store.canSeek(), checked);
+    this.reads = new LaneReads(queue, destinations, pace, store.canSeek(), stallsCheckedAtNanos);
   }
 
   public @Nullable LaneLease lease() {
     return lease;
   }
 
-  public boolean isKept() {
-    return lease != null && !leaving;
+  public boolean isLeasedAndNotReleasing() {
+    return lease != null && !releasing;
   }
 
   /** Whether the lane can be released soon: a release waits for all messages in flight. */
   public boolean canRelease() {
-    return isKept() && !overdue;
+    return isLeasedAndNotReleasing() && !hasOverdueKeys;
   }
 
   /** The stalled destinations and keys that the last check found. */
@@ -135,25 +135,25 @@ public final class RelayLane implements ReadingLane, SendingLane {
   }
 
   /** How many messages of the lane were confirmed so far. */
-  public long confirms() {
-    return confirms.get();
+  public long confirmCount() {
+    return confirmCount.get();
   }
 
   /** Assigns queued keys to their destinations, after a topic was looked up. */
   public void assignDestinations() {
-    report(LaneQueue::assignDestinations);
+    postEvent(LaneQueue::assignDestinations);
   }
 
   /** Whether a release of the lane has begun, and the lane was not leased again since. */
-  public boolean isLeaving() {
-    return leaving;
+  public boolean isReleasing() {
+    return releasing;
   }
 
   /** Starts reading under a new lease; after {@link #releaseForClose()}, releases it at once. */
-  public void grant(LaneLease fresh) {
+  public void grantLease(LaneLease newLease) {
     synchronized (this) {
-      leaving = ending;
-      lease = fresh;
+      releasing = relayClosing;
+      lease = newLease;
     }
     readAgain();
   }
@@ -161,30 +161,30 @@ public final class RelayLane implements ReadingLane, SendingLane {
   /** Drops a lost lease, so that the lane stops reading and sending. */
   public void loseLease() {
     lease = null;
-    signal();
+    scheduleTask();
   }
 
   /** Waits for messages in flight, deletes confirmed ones and releases the lane. */
   public void release() {
-    leaving = true;
-    signal();
+    releasing = true;
+    scheduleTask();
   }
 
   @Override
-  public @Nullable Request request() {
-    Request next = reads.next();
+  public @Nullable Request pendingRequest() {
+    Request next = reads.nextRequest();
     return next != null && canSend(next.seek().lease()) ? next : null;
   }
 
   @Override
   public void deliver(Request request, Request.Answer answer) {
     reads.markAnswered();
-    report(same -> reads.accept(request, answer, lease, nanos.getAsLong()));
+    postEvent(same -> reads.acceptAnswer(request, answer, lease, nanos.getAsLong()));
   }
 
   /** Marks the lane as behind, so that it asks the store for unread rows. */
   void readAgain() {
-    report(same -> reads.fallBehind());
+    postEvent(same -> reads.markBehind());
   }
 
   /** Retries failed messages now. */
@@ -204,32 +204,32 @@ public final class RelayLane implements ReadingLane, SendingLane {
   }
 
   @Override
-  public void signalIfWaiting() {
-    if (busy || (lease != null && !reads.isOpen())) {
-      signal();
+  public void scheduleTaskIfWaiting() {
+    if (busy || (lease != null && !reads.hasOpenRequest())) {
+      scheduleTask();
     }
   }
 
   @Override
-  public boolean canSend(LaneLease reader) {
-    return term.isRunning() && reader.equals(lease) && !leaving;
+  public boolean canSend(LaneLease readLease) {
+    return term.isValid() && readLease.equals(lease) && !releasing;
   }
 
   @Override
-  public boolean isEnding() {
-    return ending;
+  public boolean isRelayClosing() {
+    return relayClosing;
   }
 
   /** Releases the lane, and any later lease at once. The future completes after the release. */
   public synchronized CompletableFuture<Boolean> releaseForClose() {
-    ending = true;
+    relayClosing = true;
     release();
-    return ended;
+    return releasedForClose;
   }
 
-  public void signal() {
-    if (signals.getAndIncrement() == 0) {
-      threads().tasks().execute(this::run);
+  public void scheduleTask() {
+    if (pendingSignals.getAndIncrement() == 0) {
+      threads().tasks().execute(this::runTask);
     }
   }
 
@@ -237,60 +237,61 @@ public final class RelayLane implements ReadingLane, SendingLane {
     return reads.isBehind() ? backlogThreads : steadyThreads;
   }
 
-  private void run() {
-    int seen = signals.get();
+  private void runTask() {
+    int seen = pendingSignals.get();
     try {
-      process();
+      processEventsAndRows();
     } catch (RuntimeException | Error failure) {
       log.logLaneFailure(lane, failure);
     }
-    busy = queue.size() > 0 || queue.confirmed().hasWaiting();
-    overdue = queue.hasOverdue();
+    busy = queue.size() > 0 || queue.confirmedRows().hasWaiting();
+    hasOverdueKeys = queue.hasOverdue();
     stalls = busy ? stalls : List.of();
     busy |= reads.isSkipping();
-    memory.add(queue.bytes() - heldBytes);
-    heldBytes = queue.bytes();
-    if (!signals.compareAndSet(seen, 0)) {
-      signals.set(1);
-      threads().tasks().execute(this::run);
+    memory.add(queue.unconfirmedBytes() - heldBytes);
+    heldBytes = queue.unconfirmedBytes();
+    if (!pendingSignals.compareAndSet(seen, 0)) {
+      pendingSignals.set(1);
+      threads().tasks().execute(this::runTask);
     }
   }
 
-  private void process() {
+  private void processEventsAndRows() {
     for (var event = events.poll(); event != null; event = events.poll()) {
       event.accept(queue);
-      if (queue.takeDropped()) {
+      if (queue.getAndResetDropped()) {
         reads.clear(); // also resets the read position, which may be past the dropped rows
       }
     }
     LaneLease mine = lease;
-    if (mine == null || !term.isRunning()) {
+    if (mine == null || !term.isValid()) {
       forgetRows();
       releaseIfIdle(null);
       return;
     }
-    if (!mine.equals(readUnder)) { // another relay may have had the lane since the last task
+    if (!mine.equals(
+        leaseOfQueuedRows)) { // another relay may have had the lane since the last task
       forgetRows();
-      readUnder = mine;
+      leaseOfQueuedRows = mine;
     }
     checkStalls();
-    if (leaving && !(queue.hasOverdue() && cancelRelease())) {
-      reads.withdraw();
+    if (releasing && !(queue.hasOverdue() && cancelRelease())) {
+      reads.withdrawRequest();
       parkAndDelete(mine);
       releaseIfIdle(mine);
       return;
     }
-    send(mine);
+    sendReadyRuns(mine);
     parkAndDelete(mine);
-    if (mine.equals(lease) && reads.request(mine, memory.isFull(), nanos.getAsLong())) {
+    if (mine.equals(lease) && reads.requestRows(mine, memory.isFull(), nanos.getAsLong())) {
       wakeReader.run();
     }
   }
 
   /** Cancels the lane's release, which would block all keys until a stalled destination is back. */
   private synchronized boolean cancelRelease() {
-    leaving = ending;
-    return !leaving;
+    releasing = relayClosing;
+    return !releasing;
   }
 
   private void forgetRows() {
@@ -302,115 +303,117 @@ public final class RelayLane implements ReadingLane, SendingLane {
   /** Finds stalled destinations and keys, and lets reads skip their rows. */
   private void checkStalls() {
     long now = nanos.getAsLong();
-    if (now - checked < CHECKED_EVERY) {
+    if (now - stallsCheckedAtNanos < STALL_CHECK_INTERVAL_NANOS) {
       return;
     }
-    checked = now;
+    stallsCheckedAtNanos = now;
     Stalls found = queue.findStalls(now);
     stalls = List.copyOf(found.groups().values());
     for (Stall stall : stalls) {
       if (stall.messageId() == null) {
-        stall.destination().handOvers().withdraw();
+        stall.destination().handOvers().returnUnwanted();
       }
     }
-    reads.skip(found, memory.isFull(), now);
+    reads.skipStalledGroups(found, memory.isFull(), now);
   }
 
-  private void releaseIfIdle(@Nullable LaneLease mine) {
-    if (leaving && queue.confirmed().isDeleting()) {
-      deletes.hurry();
-    } else if (leaving && queue.inFlight() == 0) {
+  private void releaseIfIdle(@Nullable LaneLease heldLease) {
+    if (releasing && queue.confirmedRows().isDeleting()) {
+      deletes.deleteWithoutDelay();
+    } else if (releasing && queue.keysInFlight() == 0) {
       forgetRows();
       try {
-        if (mine != null) {
+        if (heldLease != null) {
           lease = null;
-          store.releaseLane(mine);
+          store.releaseLane(heldLease);
         }
       } finally {
-        if (ending) {
-          ended.complete(true); // the closing relay retries a failed release when it deregisters
+        if (relayClosing) {
+          releasedForClose.complete(
+              true); // the closing relay retries a failed release when it deregisters
         }
       }
     }
   }
 
-  private void send(LaneLease mine) {
+  private void sendReadyRuns(LaneLease heldLease) {
     long now = nanos.getAsLong();
     for (Destination unknown : queue.unknownDestinations()) {
       destinations.lookUp(unknown, now, failure -> log.logNotSent(lane, unknown, failure));
     }
-    while (term.isRunning() && mine.equals(lease)) {
+    while (term.isValid() && heldLease.equals(lease)) {
       List<OutboxRow> run = queue.takeRun(now);
       if (run.isEmpty()) {
         return;
       }
       attempts.handOverRun(
-          this, mine, run, queue.destination(run.get(0).id()), threads().batches());
+          this, heldLease, run, queue.destinationOfRow(run.get(0).id()), threads().batches());
     }
   }
 
   @Override
-  public void report(Consumer<LaneQueue> event) {
+  public void postEvent(Consumer<LaneQueue> event) {
     events.add(event);
-    signal();
+    scheduleTask();
   }
 
   @Override
   public void recordConfirm(long id, long now) {
-    report(
+    postEvent(
         same -> {
           reads.recordProgress(now);
           queue.recordConfirm(id);
-          confirms.lazySet(confirms.get() + 1);
+          confirmCount.lazySet(confirmCount.get() + 1);
           meters.countSent();
         });
   }
 
   /** Parks refused messages, and submits confirmed rows for deletion. */
-  private void parkAndDelete(LaneLease mine) {
-    for (Refused one : queue.refused()) {
-      reads.withdraw(); // an earlier read could return later rows of the parked key
-      if (!store.park(mine, one.row(), one.reason())) {
-        loseToOtherRelay(mine);
+  private void parkAndDelete(LaneLease heldLease) {
+    for (Refused one : queue.refusedRows()) {
+      reads.withdrawRequest(); // an earlier read could return later rows of the parked key
+      if (!store.park(heldLease, one.row(), one.reason())) {
+        loseToOtherRelay(heldLease);
         return;
       }
       queue.removeParked(one);
       meters.countParked();
       log.logParked(lane, one);
     }
-    ConfirmedRows confirmed = queue.confirmed();
+    ConfirmedRows confirmed = queue.confirmedRows();
     if (confirmed.hasWaiting()) {
       Map<Long, String> rows = confirmed.beginDeletion();
-      BatchedDeletes.Listener listener = (held, failure) -> endDeletion(mine, rows, held, failure);
-      deletes.add(new BatchedDeletes.Part(mine, rows, listener));
+      BatchedDeletes.Listener listener =
+          (held, failure) -> endDeletion(heldLease, rows, held, failure);
+      deletes.add(new BatchedDeletes.Part(heldLease, rows, listener));
     }
     if (confirmed.isDeleting() && reads.needsDeletion()) {
-      deletes.hurry();
+      deletes.deleteWithoutDelay();
     }
   }
 
   private void endDeletion(
-      LaneLease mine, Map<Long, String> rows, boolean held, @Nullable Throwable failure) {
+      LaneLease heldLease, Map<Long, String> rows, boolean held, @Nullable Throwable failure) {
     events.add(
         same -> {
-          queue.confirmed().endDeletion(rows, held && failure == null);
-          reads.outdate();
+          queue.confirmedRows().endDeletion(rows, held && failure == null);
+          reads.markRequestOutdated();
           if (!held) {
-            loseToOtherRelay(mine);
+            loseToOtherRelay(heldLease);
           }
         });
     if (failure != null) {
       log.logLaneFailure(lane, failure);
     }
-    signal();
+    scheduleTask();
   }
 
   /**
    * Drops the lease and the waiting rows of a lane that another relay has taken over. Messages sent
    * since the takeover may be sent twice, under the same ids.
    */
-  private void loseToOtherRelay(LaneLease mine) {
-    if (mine.equals(lease)) {
+  private void loseToOtherRelay(LaneLease heldLease) {
+    if (heldLease.equals(lease)) {
       lease = null;
       forgetRows();
       log.logTakeover(List.of(lane));

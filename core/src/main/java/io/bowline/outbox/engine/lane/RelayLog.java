@@ -27,28 +27,28 @@ public final class RelayLog {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** How long {@link OutboxRelay#health} reports a failure of the store: 1 min. */
-  private static final long TROUBLED_FOR = TimeUnit.MINUTES.toNanos(1);
+  private static final long FAILURE_REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** How many key numbers of parked messages are remembered: 10,000. */
-  private static final int MAX_PARKED = 10_000;
+  private static final int MAX_PARKED_NUMBERS = 10_000;
 
   /** How many key numbers of failed messages are remembered: 10,000. */
-  private static final int MAX_FAILED = 10_000;
+  private static final int MAX_FAILED_NUMBERS = 10_000;
 
   private final String outbox;
-  private final LongSupplier nanos;
+  private final LongSupplier nanoClock;
   private final OncePerMinute warnings = new OncePerMinute();
-  private volatile @Nullable Trouble trouble;
+  private volatile @Nullable Trouble lastFailure;
 
   /** The key numbers of parked messages, which are reused after a correction or a drop. */
   private final Set<NumberOfKey> parkedNumbers =
-      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_PARKED)));
+      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_PARKED_NUMBERS)));
 
   /**
    * The key numbers of failed messages, whose reuse by a retry is no sign of a restored database.
    */
   private final Set<NumberOfMessage> failedNumbers =
-      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_FAILED)));
+      Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_FAILED_NUMBERS)));
 
   /** A key number with its message id's hash: after a restore, another message has the number. */
   private record NumberOfMessage(int hash, long number) {
@@ -66,15 +66,15 @@ public final class RelayLog {
   }
 
   /** The time and the class name of a failure. */
-  private record Trouble(long at, String failure) {}
+  private record Trouble(long atNanos, String failureClass) {}
 
-  public RelayLog(String outbox, LongSupplier nanos) {
+  public RelayLog(String outbox, LongSupplier nanoClock) {
     this.outbox = outbox;
-    this.nanos = nanos;
+    this.nanoClock = nanoClock;
   }
 
   /** Records that an unconfirmed row has used its key number, so that a retry logs no warning. */
-  void expectAgain(OutboxRow row) {
+  void expectNumberReuse(OutboxRow row) {
     failedNumbers.add(NumberOfMessage.of(row));
   }
 
@@ -89,7 +89,7 @@ public final class RelayLog {
               + " that or a higher one: the database went back, as after a restore or a failover."
               + " It is sent all the same; a version guard dead-letters it unless it is a"
               + " duplicate. Logged at most once a minute",
-          UserText.escaped(Rows.messageId(row)),
+          UserText.escape(Rows.messageId(row)),
           row.message().topic(),
           outbox,
           row.number());
@@ -109,18 +109,18 @@ public final class RelayLog {
     }
   }
 
-  void logParked(int lane, Refused one) {
-    parkedNumbers.add(NumberOfKey.of(one.row()));
+  void logParked(int lane, Refused refused) {
+    parkedNumbers.add(NumberOfKey.of(refused.row()));
     if (warnings.allows("parked")) {
       log.warn(
           "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
               + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
               + " once a minute. {}",
-          UserText.escaped(Rows.messageId(one.row())),
-          one.row().message().topic(),
+          UserText.escape(Rows.messageId(refused.row())),
+          refused.row().message().topic(),
           outbox,
           lane,
-          one.reason());
+          refused.reason());
     }
   }
 
@@ -158,14 +158,14 @@ public final class RelayLog {
 
   /** Records a failure for {@link OutboxRelay#health}. */
   private void recordFailure(Throwable failure) {
-    trouble = new Trouble(nanos.getAsLong(), failure.getClass().getName());
+    lastFailure = new Trouble(nanoClock.getAsLong(), failure.getClass().getName());
   }
 
   /** The class name of the last failure of a read or a lane; empty after a minute. */
   public Optional<String> recentFailure() {
-    Trouble last = trouble;
-    return last == null || nanos.getAsLong() - last.at > TROUBLED_FOR
+    Trouble last = lastFailure;
+    return last == null || nanoClock.getAsLong() - last.atNanos > FAILURE_REPORT_NANOS
         ? Optional.empty()
-        : Optional.of(last.failure);
+        : Optional.of(last.failureClass);
   }
 }

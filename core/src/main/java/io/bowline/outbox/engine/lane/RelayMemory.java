@@ -11,21 +11,21 @@ import java.util.function.LongSupplier;
  * that no lane waits for another. Thread-safe.
  */
 public final class RelayMemory {
-  private static final int PART_OF_HEAP = 8;
+  private static final int HEAP_DIVISOR = 8;
 
-  private final AtomicLong held = new AtomicLong();
-  private final LongSupplier most;
+  private final AtomicLong heldBytes = new AtomicLong();
+  private final LongSupplier limitBytes;
 
   public RelayMemory(RelayProducer producer) {
-    this.most = producer.reserveMemory(PART_OF_HEAP, held::get);
+    this.limitBytes = producer.reserveMemory(HEAP_DIVISOR, heldBytes::get);
   }
 
   /** Adds a change in the bytes that a lane holds; negative if the lane has freed some. */
   void add(long bytes) {
-    held.addAndGet(bytes);
+    heldBytes.addAndGet(bytes);
   }
 
   public boolean isFull() {
-    return held.get() >= most.getAsLong();
+    return heldBytes.get() >= limitBytes.getAsLong();
   }
 }

@@ -90,15 +90,15 @@ public final class RowAttempts {
     }
 
     @Override
-    public @Nullable RunPlace place() {
+    public @Nullable RunPlace placeInRun() {
       return place;
     }
 
     @Override
     public boolean isWanted() {
-      boolean wanted = lane.canSend(lease) && destination.accepts(key) && !isCancelled();
+      boolean wanted = lane.canSend(lease) && destination.canStillSend(key) && !isCancelled();
       if (!wanted) {
-        cancelLater(); // before giveBack, since another thread may dequeue the run's next row
+        cancelRestOfRun(); // before giveBack, since another thread may dequeue the run's next row
       }
       return wanted;
     }
@@ -107,17 +107,17 @@ public final class RowAttempts {
       return place != null && place.isCancelled();
     }
 
-    private void cancelLater() {
+    private void cancelRestOfRun() {
       if (place != null) {
-        place.cancelLater();
+        place.cancelRestOfRun();
       }
     }
 
     @Override
-    public void giveBack() {
+    public void returnUnsent() {
       long now = nanos.getAsLong();
-      destination.release(key, now);
-      lane.report(queue -> queue.recordFailure(row.id(), now));
+      destination.releaseInFlight(key, now);
+      lane.postEvent(queue -> queue.recordFailure(row.id(), now));
     }
 
     @Override
@@ -133,7 +133,7 @@ public final class RowAttempts {
               .whenComplete(
                   (receipt, failure) -> {
                     handleResult(sending, failure);
-                    if (receipt != null && !destination.covers(receipt.lane())) {
+                    if (receipt != null && !destination.isKnownLane(receipt.lane())) {
                       destinations.recountLanes(destination.topic());
                     }
                   });
@@ -150,38 +150,38 @@ public final class RowAttempts {
         sender.recordLaneNumber(row, sending);
         lane.recordConfirm(row.id(), now);
       } else {
-        cancelLater();
+        cancelRestOfRun();
         handleFailure(sending, failure, now);
       }
     }
 
     private void handleFailure(Sending sending, Throwable failure, long now) {
-      if (isOfMessage(failure)) {
+      if (isCausedByMessage(failure)) {
         destination.recordRefusal();
       }
       if (sending.numberChecked() && !sending.isNumberUsed(failure)) {
-        log.expectAgain(row);
+        log.expectNumberReuse(row);
       }
-      if (isCancelled() || (place != null && isOfMessage(failure))) {
-        giveBack(); // a key is parked only if its first row is refused outside a run
-      } else if (!lane.isEnding() && sending.isNumberUsed(failure)) {
+      if (isCancelled() || (place != null && isCausedByMessage(failure))) {
+        returnUnsent(); // a key is parked only if its first row is refused outside a run
+      } else if (!lane.isRelayClosing() && sending.isNumberUsed(failure)) {
         // A failed attempt or a restore reused the number. An unchanged retry would block the key.
-        destination.release(key, now);
+        destination.releaseInFlight(key, now);
         log.logNumberUsed(row);
-        lane.report(queue -> queue.recordNumberUsed(row.id(), now));
-      } else if (isOfMessage(failure)) {
-        destination.release(key, now);
-        lane.report(queue -> queue.recordRefusal(row.id(), sender.reason(row, failure)));
+        lane.postEvent(queue -> queue.recordNumberUsed(row.id(), now));
+      } else if (isCausedByMessage(failure)) {
+        destination.releaseInFlight(key, now);
+        lane.postEvent(queue -> queue.recordRefusal(row.id(), sender.parkingReason(row, failure)));
       } else {
         String cause = Stall.causeOf(failure);
         destination.recordFailure(key, cause, now);
         log.logNotSent(lease.lane(), destination, failure);
-        lane.report(queue -> queue.recordFailure(row.id(), cause, now));
+        lane.postEvent(queue -> queue.recordFailure(row.id(), cause, now));
       }
     }
   }
 
-  private static boolean isOfMessage(Throwable failure) {
+  private static boolean isCausedByMessage(Throwable failure) {
     return failure instanceof NoNumber
         || (failure instanceof SendException send
             && send.isRefused()

@@ -11,10 +11,10 @@ interface SendingLane {
   boolean canSend(LaneLease reader);
 
   /** Whether the lane is being released because the relay closes. */
-  boolean isEnding();
+  boolean isRelayClosing();
 
   /** Queues an event for the lane's next task, and schedules that task. */
-  void report(Consumer<LaneQueue> event);
+  void postEvent(Consumer<LaneQueue> event);
 
   /** Reports that the broker has confirmed the row with this id. */
   void recordConfirm(long id, long now);

@@ -6,22 +6,22 @@ import io.bowline.outbox.Standing;
 /**
  * How many lanes a relay should have: an equal share, rounded up. Pure.
  *
- * @param take how many more lanes to lease
- * @param give how many lanes to release
+ * @param lanesToTake how many more lanes to lease
+ * @param lanesToRelease how many lanes to release
  */
-public record FairShare(int take, int give) {
+public record FairShare(int lanesToTake, int lanesToRelease) {
 
   /**
    * The share of one relay.
    *
    * @param lanes the number of lanes
-   * @param mine how many lanes this relay has and is not releasing
+   * @param heldLanes how many lanes this relay has and is not releasing
    */
-  public static FairShare of(int lanes, int mine, Standing standing) {
+  public static FairShare of(int lanes, int heldLanes, Standing standing) {
     int relays = Math.max(1, standing.relays());
     int share = (lanes + relays - 1) / relays;
-    int give = Math.max(0, mine - share);
-    int take = Math.max(0, Math.min(share - mine, standing.free()));
+    int give = Math.max(0, heldLanes - share);
+    int take = Math.max(0, Math.min(share - heldLanes, standing.free()));
     return new FairShare(take, give);
   }
 }

@@ -39,24 +39,24 @@ public final class RelayLeases {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** How often per lease duration the leases are renewed and the lanes rebalanced. */
-  private static final int RENEWALS = 10;
+  private static final int RENEWALS_PER_LEASE = 10;
 
   /** The relay of an idle outbox runs only every third renewal. */
-  private static final int IDLE_RENEWAL = 3;
+  private static final int IDLE_RENEWAL_FACTOR = 3;
 
   /**
    * The relay looks for locks only after it got too few lanes this many times in a row, since
    * competing relays cause that too.
    */
-  private static final int SHORT_TAKES = 3;
+  private static final int SHORTFALLS_BEFORE_LOCK_CHECK = 3;
 
   /** A registration just long enough to read the lanes' owners; other relays do not count it. */
-  private static final Duration GLANCE = Duration.ofMillis(1);
+  private static final Duration PROBE_LEASE = Duration.ofMillis(1);
 
   /** Renewal counts as hung if no iteration has ended for the lease duration plus 10 s. */
-  private static final long HANGS_AFTER = TimeUnit.SECONDS.toNanos(10);
+  private static final long HUNG_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private final String relay;
+  private final String relayId;
   private final RelayStore store;
   private final Duration lease;
   private final Machine machine;
@@ -65,43 +65,43 @@ public final class RelayLeases {
   private final RelayHold hold;
   private final LeaseTerm term;
   private final ReadPace pace;
-  private final BrokerContact contact;
+  private final BrokerContact brokerContact;
   private final RelayLog relayLog;
   private final List<RelayLane> lanes;
   private final OncePerMinute warnings = new OncePerMinute();
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
 
   /** Whether the relay has deregistered, since it is cut off from its broker or is on hold. */
-  private volatile boolean withdrawn;
+  private volatile boolean deregistered;
 
-  private volatile int relays = 1;
+  private volatile int relayCount = 1;
 
   /** When a relay that is cut off from its broker next checks whether other relays still run. */
-  private long lookAt;
+  private long nextPeerCheckNanos;
 
   /** The result of the last renewal; null if it failed, ended early or found free lanes. */
-  private @Nullable Standing settled;
+  private @Nullable Standing lastStableStanding;
 
-  private int shortTakes;
-  private volatile Optional<String> locked = Optional.empty();
+  private int shortfallsInRow;
+  private volatile Optional<String> lockedLanesProblem = Optional.empty();
   private volatile boolean starting = true;
 
-  private volatile boolean renewed = true;
+  private volatile boolean lastRenewalSucceeded = true;
 
   /** When the last iteration of {@link #run} ended. */
-  private volatile long iterated;
+  private volatile long iterationEndedNanos;
 
   /** When the last renewal that has ended began. */
-  private volatile long renewalBegun;
+  private volatile long renewalBegunNanos;
 
   private volatile boolean closing;
   private volatile boolean stopped;
 
   /**
-   * @param relay the name of this relay in the store
+   * @param relayId the name of this relay in the store
    */
   public RelayLeases(
-      String relay,
+      String relayId,
       RelayStore store,
       Duration lease,
       Machine machine,
@@ -110,24 +110,24 @@ public final class RelayLeases {
       RelayHold hold,
       LeaseTerm term,
       ReadPace pace,
-      BrokerContact contact,
+      BrokerContact brokerContact,
       RelayLog relayLog,
       List<RelayLane> lanes) {
-    this.relay = relay;
+    this.relayId = relayId;
     this.store = store;
     this.lease = lease;
     this.machine = machine;
     this.clock = clock;
     this.producer = producer;
     this.hold = hold;
-    this.contact = contact;
+    this.brokerContact = brokerContact;
     this.relayLog = relayLog;
     this.pace = pace;
     this.term = term;
     this.lanes = lanes;
-    this.iterated = clock.nanos();
-    this.lookAt = iterated;
-    this.renewalBegun = iterated - 1;
+    this.iterationEndedNanos = clock.nanos();
+    this.nextPeerCheckNanos = iterationEndedNanos;
+    this.renewalBegunNanos = iterationEndedNanos - 1;
   }
 
   /** Renews the leases at intervals, until {@link #stop}. */
@@ -135,15 +135,15 @@ public final class RelayLeases {
     int skipped = 0;
     boolean asked = true;
     while (!stopped) {
-      if (asked || ++skipped == IDLE_RENEWAL || !canSkipRenewal()) {
+      if (asked || ++skipped == IDLE_RENEWAL_FACTOR || !canSkipRenewal()) {
         skipped = 0;
         long begun = clock.nanos();
-        renew();
-        renewalBegun = begun;
+        renewAndRebalance();
+        renewalBegunNanos = begun;
       }
-      iterated = clock.nanos();
+      iterationEndedNanos = clock.nanos();
       try {
-        asked = machine.poll(wakeUps, lease.dividedBy(RENEWALS)) != null;
+        asked = machine.poll(wakeUps, lease.dividedBy(RENEWALS_PER_LEASE)) != null;
       } catch (InterruptedException ended) {
         Thread.currentThread().interrupt();
         return;
@@ -153,13 +153,13 @@ public final class RelayLeases {
 
   /** Whether an idle relay may skip a renewal. Reads the leases, so as not to delay a takeover. */
   private boolean canSkipRenewal() {
-    Standing known = settled;
+    Standing known = lastStableStanding;
     boolean idle = pace.isIdle(clock.nanos()) && lanes.stream().noneMatch(RelayLane::isBusy);
     if (!idle || known == null || countLanes() != known.mine().size()) {
       return false;
     }
     try {
-      return countLanes() == lanes.size() || store.isUnchanged(relay, known);
+      return countLanes() == lanes.size() || store.isUnchanged(relayId, known);
     } catch (RuntimeException | Error failure) {
       log.debug("The leases of outbox {} could not be read", store.name(), failure);
       return false;
@@ -171,7 +171,7 @@ public final class RelayLeases {
    * for the thread of {@link #run}, which may be waiting for the store at that time.
    */
   public void withdrawSendsIfExpired() {
-    if (relays > 1 && !term.isRunning()) {
+    if (relayCount > 1 && !term.isValid()) {
       producer.withdrawSends();
     }
   }
@@ -185,24 +185,24 @@ public final class RelayLeases {
   public BooleanSupplier watchNewRenewal() {
     long asked = clock.nanos();
     renewNow();
-    return () -> renewalBegun - asked >= 0;
+    return () -> renewalBegunNanos - asked >= 0;
   }
 
   /** Whether this relay knows of no other one. */
-  public boolean isLast() {
-    return relays <= 1;
+  public boolean isLastRelay() {
+    return relayCount <= 1;
   }
 
   /** Asks the store whether no other relay is registered. Only for a relay that has closed. */
   public boolean checkIfPeersHaveLeft() {
-    Standing standing = store.renewLeases(relay, GLANCE);
-    store.deregister(relay);
+    Standing standing = store.renewLeases(relayId, PROBE_LEASE);
+    store.deregister(relayId);
     return standing.relays() <= 1;
   }
 
   /** Whether the relay is registered, and its leases have not expired. */
   public boolean canSend() {
-    return !withdrawn && term.isRunning();
+    return !deregistered && term.isValid();
   }
 
   /** Stops the relay from taking lanes; the leases that it holds are still renewed. */
@@ -223,65 +223,68 @@ public final class RelayLeases {
 
   /** False if the last renewal has failed, or the store has not answered the current one. */
   public boolean isRenewed() {
-    return renewed && clock.nanos() - iterated < lease.toNanos() + HANGS_AFTER;
+    return lastRenewalSucceeded
+        && clock.nanos() - iterationEndedNanos < lease.toNanos() + HUNG_MARGIN_NANOS;
   }
 
   /** The problem for the relay's health if locks keep it from taking its share of the lanes. */
-  public Optional<String> trouble() {
-    return locked;
+  public Optional<String> healthProblem() {
+    return lockedLanesProblem;
   }
 
-  private void renew() {
-    settled = null;
+  private void renewAndRebalance() {
+    lastStableStanding = null;
     try {
-      boolean cutOff = contact.check(relays > 1 ? findNewestStall() : null, clock.nanos());
+      boolean cutOff =
+          brokerContact.checkIfLanesMustBeLeft(
+              relayCount > 1 ? findNewestStall() : null, clock.nanos());
       // Checked before the relay registers, since other relays would release lanes for it.
-      if ((cutOff && withdrawn && !checkIfLastRelay())
-          || ((withdrawn || starting) && hold.holds(starting))) {
-        withdrawn = true;
+      if ((cutOff && deregistered && !checkIfLastRelay())
+          || ((deregistered || starting) && hold.mustWait(starting))) {
+        deregistered = true;
         starting = false;
-        renewed = true;
+        lastRenewalSucceeded = true;
         return;
       }
       long begun = clock.nanos();
-      Standing standing = store.renewLeases(relay, lease);
+      Standing standing = store.renewLeases(relayId, lease);
       // A topic's move proceeds once no relay is registered, so a relay that registers again must
       // check for a move.
-      boolean waits = hold.holds(withdrawn || !term.isRunning());
-      if (waits && (withdrawn || !term.isRunning() || standing.mine().isEmpty())) {
-        withdraw();
+      boolean waits = hold.mustWait(deregistered || !term.isValid());
+      if (waits && (deregistered || !term.isValid() || standing.mine().isEmpty())) {
+        deregisterRelay();
         return;
       }
       if (cutOff && standing.relays() > 1) {
-        standAside();
+        yieldLanesToPeers();
         return;
       }
-      withdrawn = false;
+      deregistered = false;
       // Before extending the term, or lost leases would briefly count as valid.
       dropLostLeases(standing);
       term.extendTo(begun + LeaseMargin.usableNanos(lease));
-      renewed = true;
+      lastRenewalSucceeded = true;
       starting = false;
-      relays = standing.relays();
-      pace.setRelays(relays);
+      relayCount = standing.relays();
+      pace.setRelayCount(relayCount);
       adoptLeases(standing);
       if (waits) {
-        lanes.stream().filter(RelayLane::isKept).forEach(RelayLane::release);
+        lanes.stream().filter(RelayLane::isLeasedAndNotReleasing).forEach(RelayLane::release);
       } else if (!closing) {
-        shareLanes(standing);
-        settled = standing.free() == 0 ? standing : null;
+        rebalanceLanes(standing);
+        lastStableStanding = standing.free() == 0 ? standing : null;
       }
     } catch (RuntimeException | Error failure) {
-      renewed = false;
+      lastRenewalSucceeded = false;
       starting = false;
       if (warnings.allows("renewal")) {
         log.warn(
             "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
                 + " after they expire, it sends nothing. Check the database. Logged at most once a"
                 + " minute",
-            relay,
+            relayId,
             store.name(),
-            lease.dividedBy(RENEWALS),
+            lease.dividedBy(RENEWALS_PER_LEASE),
             failure);
       }
     }
@@ -289,10 +292,10 @@ public final class RelayLeases {
 
   private @Nullable Stall findNewestStall() {
     return lanes.stream()
-        .filter(RelayLane::isKept)
+        .filter(RelayLane::isLeasedAndNotReleasing)
         .flatMap(lane -> lane.stalls().stream())
-        .max((one, other) -> Long.signum(one.since() - other.since()))
-        .map(stall -> stall.explainedBy(producer))
+        .max((one, other) -> Long.signum(one.sinceNanos() - other.sinceNanos()))
+        .map(stall -> stall.withCauseFrom(producer))
         .orElse(null);
   }
 
@@ -300,12 +303,16 @@ public final class RelayLeases {
    * Leaves the lanes to other relays, and withdraws pending sends, which would arrive long after
    * the next relay has sent later messages of their keys.
    */
-  private void standAside() {
-    log.warn("Relay {} of outbox {}: {}", relay, store.name(), contact.trouble().orElse(""));
+  private void yieldLanesToPeers() {
+    log.warn(
+        "Relay {} of outbox {}: {}",
+        relayId,
+        store.name(),
+        brokerContact.reasonToLeaveLanes().orElse(""));
     lanes.forEach(RelayLane::loseLease);
     producer.withdrawSends();
-    lookAt = clock.nanos(); // the other relays may deregister at the same moment
-    withdraw();
+    nextPeerCheckNanos = clock.nanos(); // the other relays may deregister at the same moment
+    deregisterRelay();
   }
 
   /**
@@ -314,20 +321,20 @@ public final class RelayLeases {
    * intervals it checks whether the relay's back-off can end.
    */
   private boolean checkIfLastRelay() {
-    if (clock.nanos() - lookAt < 0) {
+    if (clock.nanos() - nextPeerCheckNanos < 0) {
       return false;
     }
-    lookAt = clock.nanos() + IDLE_RENEWAL * lease.toNanos() / RENEWALS;
-    contact.reviewRest(() -> store.countPending(1).oldest(), clock.nanos());
-    Standing standing = store.renewLeases(relay, GLANCE);
+    nextPeerCheckNanos = clock.nanos() + IDLE_RENEWAL_FACTOR * lease.toNanos() / RENEWALS_PER_LEASE;
+    brokerContact.endBackoffIfCauseIsGone(() -> store.countPending(1).oldest(), clock.nanos());
+    Standing standing = store.renewLeases(relayId, PROBE_LEASE);
     return standing.relays() <= 1 && standing.free() > 0;
   }
 
   /** Deregisters, so that the other relays get all lanes. */
-  private void withdraw() {
+  private void deregisterRelay() {
     lanes.forEach(RelayLane::loseLease);
-    store.deregister(relay);
-    withdrawn = true;
+    store.deregister(relayId);
+    deregistered = true;
     starting = false;
   }
 
@@ -350,43 +357,54 @@ public final class RelayLeases {
   private void adoptLeases(Standing standing) {
     for (LaneLease lent : standing.mine()) {
       RelayLane lane = lanes.get(lent.lane());
-      if (lane.lease() == null && lane.isLeaving()) {
+      if (lane.lease() == null && lane.isReleasing()) {
         store.releaseLane(lent);
       } else if (lane.lease() == null) {
-        grant(List.of(lent));
-      } else if (lane.isLeaving()) {
+        grantLeases(List.of(lent));
+      } else if (lane.isReleasing()) {
         // The lane's release may have stopped at an expired lease or a failure of the store. No
         // other relay can take the lane while this one renews its lease.
-        lane.signal();
+        lane.scheduleTask();
       }
     }
   }
 
-  private void shareLanes(Standing standing) {
+  private void rebalanceLanes(Standing standing) {
     int mine = countLanes();
     FairShare share = FairShare.of(lanes.size(), mine, standing);
     List<LaneLease> taken =
-        share.take() > 0 ? store.acquireLanes(relay, share.take(), lease) : List.of();
+        share.lanesToTake() > 0
+            ? store.acquireLanes(relayId, share.lanesToTake(), lease)
+            : List.of();
     if (!taken.isEmpty()) {
-      grant(taken);
+      grantLeases(taken);
       log.info(
-          "Relay {} took {} of outbox {}", relay, Plural.of(taken.size(), "lane"), store.name());
+          "Relay {} took {} of outbox {}", relayId, Plural.of(taken.size(), "lane"), store.name());
     }
-    shortTakes = taken.size() < share.take() ? Math.min(shortTakes + 1, SHORT_TAKES) : 0;
-    locked = shortTakes == SHORT_TAKES ? store.describeLockedLanes() : Optional.empty();
-    if (locked.isPresent() && warnings.allows("locked")) {
-      log.warn("{}. Logged at most once a minute", locked.get());
+    shortfallsInRow =
+        taken.size() < share.lanesToTake()
+            ? Math.min(shortfallsInRow + 1, SHORTFALLS_BEFORE_LOCK_CHECK)
+            : 0;
+    lockedLanesProblem =
+        shortfallsInRow == SHORTFALLS_BEFORE_LOCK_CHECK
+            ? store.describeLockedLanes()
+            : Optional.empty();
+    if (lockedLanesProblem.isPresent() && warnings.allows("locked")) {
+      log.warn("{}. Logged at most once a minute", lockedLanesProblem.get());
     }
-    lanes.stream().filter(RelayLane::canRelease).limit(share.give()).forEach(RelayLane::release);
+    lanes.stream()
+        .filter(RelayLane::canRelease)
+        .limit(share.lanesToRelease())
+        .forEach(RelayLane::release);
   }
 
-  private void grant(List<LaneLease> leases) {
+  private void grantLeases(List<LaneLease> leases) {
     producer.lookUpLanesAgain();
-    leases.forEach(lent -> lanes.get(lent.lane()).grant(lent));
+    leases.forEach(lent -> lanes.get(lent.lane()).grantLease(lent));
   }
 
   /** How many lanes the relay has leased and is not releasing. */
   public int countLanes() {
-    return (int) lanes.stream().filter(RelayLane::isKept).count();
+    return (int) lanes.stream().filter(RelayLane::isLeasedAndNotReleasing).count();
   }
 }

@@ -31,44 +31,44 @@ final class LaneBypass {
    * For each skipped row that has to be read again, no further group is skipped for 1 ms: a slow
    * broker would otherwise cause one scan of the lane after the other.
    */
-  private static final long CALM_PER_ROW = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long COOLDOWN_PER_ROW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  private static final long LONGEST_CALM = TimeUnit.SECONDS.toNanos(30);
-  private static final Kept NOTHING = new Kept(0, 0);
+  private static final long MAX_COOLDOWN_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final Kept NO_ROWS_KEPT = new Kept(0, 0);
 
   private final LaneQueue queue;
   private final Destinations destinations;
   private final ReadPace pace;
-  private final SkippedRows skipped = new SkippedRows();
+  private final SkippedRows skippedRows = new SkippedRows();
 
   /** The number of skipped rows that this lane last reported to {@link ReadPace}. */
-  private long counted;
+  private long reportedSkipCount;
 
-  private long checkedAt;
-  private long calmUntil;
+  private long sumCheckedAtNanos;
+  private long cooldownUntilNanos;
 
   /** How many marks the read position rewinds after a wrong sum of ids; grows until one matches. */
-  private int steps = 1;
+  private int marksToRewind = 1;
 
   /** Whether the last read skipped all its rows, so that the next one is likely to need no sum. */
   private boolean scanning;
 
-  private Kept kept = NOTHING;
+  private Kept keptRows = NO_ROWS_KEPT;
 
   LaneBypass(LaneQueue queue, Destinations destinations, ReadPace pace, long now) {
     this.queue = queue;
     this.destinations = destinations;
     this.pace = pace;
-    this.checkedAt = now;
-    this.calmUntil = now;
+    this.sumCheckedAtNanos = now;
+    this.cooldownUntilNanos = now;
   }
 
   boolean isActive() {
-    return !skipped.groups().isEmpty();
+    return !skippedRows.groups().isEmpty();
   }
 
-  long position() {
-    return skipped.position();
+  long readPosition() {
+    return skippedRows.position();
   }
 
   boolean isScanning() {
@@ -76,37 +76,41 @@ final class LaneBypass {
   }
 
   /** The rows of skipped groups that are in memory. */
-  Kept kept() {
-    return isActive() ? kept : NOTHING;
+  Kept keptRows() {
+    return isActive() ? keptRows : NO_ROWS_KEPT;
   }
 
   /**
    * Skips the groups that are stalled, if their rows are in the way, and resumes the others.
    *
-   * @param full whether the relay has no memory left
+   * @param memoryFull whether the relay has no memory left
    * @return whether an open request is no longer valid
    */
-  boolean update(Stalls stalls, boolean full, long now) {
-    int groups = skipped.groups().size();
+  boolean updateSkippedGroups(Stalls stalls, boolean memoryFull, long now) {
+    int groups = skippedRows.groups().size();
     int rows = queue.size();
-    boolean inTheWay = isActive() || full || LaneQueue.areMany(stalls.rows(), stalls.bytes());
-    if (inTheWay && now - calmUntil >= 0) {
-      stalls.groups().keySet().forEach(skipped::add);
+    boolean inTheWay =
+        isActive() || memoryFull || LaneQueue.canDelayOthers(stalls.rows(), stalls.bytes());
+    if (inTheWay && now - cooldownUntilNanos >= 0) {
+      stalls.groups().keySet().forEach(skippedRows::startSkipping);
     }
     if (!isActive()) {
       return false;
     }
-    kept = queue.evict(skipped.groups(), skipped::recordEviction);
-    boolean changed = skipped.groups().size() != groups || queue.size() != rows;
-    long before = skipped.count();
-    for (RowGroup group : List.copyOf(skipped.groups())) {
+    keptRows = queue.evictGroups(skippedRows.groups(), skippedRows::recordEviction);
+    boolean changed = skippedRows.groups().size() != groups || queue.size() != rows;
+    long before = skippedRows.count();
+    for (RowGroup group : List.copyOf(skippedRows.groups())) {
       if (!stalls.groups().containsKey(group)) {
-        skipped.resume(group);
+        skippedRows.resume(group);
         changed = true;
       }
     }
-    if (skipped.count() < before) {
-      calmUntil = now + Math.min(LONGEST_CALM, (before - skipped.count()) * CALM_PER_ROW);
+    if (skippedRows.count() < before) {
+      cooldownUntilNanos =
+          now
+              + Math.min(
+                  MAX_COOLDOWN_NANOS, (before - skippedRows.count()) * COOLDOWN_PER_ROW_NANOS);
     }
     scanning &= !changed;
     reportSkippedRows();
@@ -114,15 +118,17 @@ final class LaneBypass {
   }
 
   Sum neededSum(long now) {
-    if (skipped.position() == 0 || scanning) {
+    if (skippedRows.position() == 0 || scanning) {
       return Sum.NEVER;
     }
-    return pace.isSumDue(checkedAt, now) ? Sum.ALWAYS : Sum.WITH_ROWS;
+    return pace.isSumDue(sumCheckedAtNanos, now) ? Sum.ALWAYS : Sum.WITH_ROWS;
   }
 
   /** When a request may be served: at {@code notBefore}, or later if it needs a sum of ids. */
   long dueAt(long notBefore, Sum sum) {
-    return sum == Sum.NEVER ? notBefore : ReadPace.later(notBefore, pace.sumAllowedAt(checkedAt));
+    return sum == Sum.NEVER
+        ? notBefore
+        : ReadPace.laterOf(notBefore, pace.sumAllowedAt(sumCheckedAtNanos));
   }
 
   /**
@@ -130,9 +136,9 @@ final class LaneBypass {
    * returns the row only if it holds another message, as after a restore, which the sum of ids
    * alone would not reveal.
    */
-  LaneSeek seek(LaneRead read, Set<SequenceKey> except, Sum sum) {
-    skipped.adjustKnownRows(read.known());
-    return new LaneSeek(read, skipped.position(), except, sum);
+  LaneSeek buildSeek(LaneRead read, Set<SequenceKey> except, Sum sum) {
+    skippedRows.adjustKnownRows(read.known());
+    return new LaneSeek(read, skippedRows.position(), except, sum);
   }
 
   /**
@@ -142,27 +148,28 @@ final class LaneBypass {
    */
   boolean addToQueue(Request request, Answer answer, long now) {
     List<OutboxRow> rows = answer.rows();
-    long position = skipped.position();
-    Long sum = answer.sum();
-    if ((sum != null && sum != skipped.sum())
+    long position = skippedRows.position();
+    Long sum = answer.sumOfIds();
+    if ((sum != null && sum != skippedRows.sumOfIds())
         || (position > 0 && !rows.isEmpty() && rows.get(0).id() == position)) {
-      skipped.rewind(steps);
-      steps = Math.min(4 * steps, SkippedRows.MOST_MARKS);
+      skippedRows.rewind(marksToRewind);
+      marksToRewind = Math.min(4 * marksToRewind, SkippedRows.MAX_MARKS);
       scanning = false;
       reportSkippedRows();
       return true;
     }
     if (sum != null || position == 0) {
-      steps = 1;
-      checkedAt = now;
+      marksToRewind = 1;
+      sumCheckedAtNanos = now;
     }
     List<OutboxRow> fresh = isActive() ? new ArrayList<>() : rows;
     for (OutboxRow row : isActive() ? rows : List.<OutboxRow>of()) {
       boolean reused = queue.containsAnotherUnderIdOf(row);
       if (reused) {
-        skipped.add(OrderKey.of(row)); // the key is skipped until the next update resumes it
+        skippedRows.startSkipping(
+            OrderKey.of(row)); // the key is skipped until the next update resumes it
       }
-      RowGroup group = groupOf(row);
+      RowGroup group = skippedGroupOf(row);
       if (group == null && sum == null && position > 0) {
         scanning = false;
         reportSkippedRows();
@@ -170,19 +177,19 @@ final class LaneBypass {
       } else if (group == null) {
         fresh.add(row);
       } else if (!request.isSearch()) {
-        skipped.skip(group, row.id(), Rows.messageId(row), reused);
+        skippedRows.skip(group, row.id(), Rows.messageId(row), reused);
       }
     }
     queue.add(fresh);
     reportSkippedRows();
-    scanning = skipped.position() != position && answer.more() && fresh.isEmpty();
+    scanning = skippedRows.position() != position && answer.mayHaveMore() && fresh.isEmpty();
     return scanning;
   }
 
-  private @Nullable RowGroup groupOf(OutboxRow row) {
+  private @Nullable RowGroup skippedGroupOf(OutboxRow row) {
     for (RowGroup group :
         List.of(destinations.beforeLookup(row), destinations.of(row), OrderKey.of(row))) {
-      if (skipped.groups().contains(group)) {
+      if (skippedRows.groups().contains(group)) {
         return group;
       }
     }
@@ -190,14 +197,14 @@ final class LaneBypass {
   }
 
   private void reportSkippedRows() {
-    if (skipped.count() != counted) {
-      pace.addSkipped(skipped.count() - counted);
-      counted = skipped.count();
+    if (skippedRows.count() != reportedSkipCount) {
+      pace.addSkipped(skippedRows.count() - reportedSkipCount);
+      reportedSkipCount = skippedRows.count();
     }
   }
 
   void clear() {
-    skipped.clear();
+    skippedRows.clear();
     scanning = false;
     reportSkippedRows();
   }

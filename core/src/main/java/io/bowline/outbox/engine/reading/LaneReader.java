@@ -28,27 +28,27 @@ import java.util.function.LongSupplier;
  */
 public final class LaneReader {
   /** One read serves the backlogs of about this many lanes, which bounds its rows and bytes. */
-  private static final int BACKLOGS = 4;
+  private static final int BACKLOGS_PER_READ = 4;
 
-  private static final int ROWS = BACKLOGS * LaneReads.BATCH;
+  private static final int ROWS_PER_READ = BACKLOGS_PER_READ * LaneReads.MAX_READ_ROWS;
 
   /** The smallest share of a read's rows for a lane with a backlog, unless memory is full. */
-  private static final int LEAST_SHARE = 250;
+  private static final int MIN_ROWS_PER_BACKLOG = 250;
 
-  private static final long BYTES = BACKLOGS * LaneReads.READ_BYTES;
+  private static final long BYTES_PER_READ = BACKLOGS_PER_READ * LaneReads.READ_BYTES;
 
   private final RelayStore store;
   private final List<? extends ReadingLane> lanes;
   private final ReadPace pace;
   private final BooleanSupplier memoryIsFull;
   private final Executor deliveries;
-  private final LongSupplier nanos;
+  private final LongSupplier nanoClock;
 
   /** When each lane was last read, or when its pause after a failure ends. */
-  private final long[] readAt;
+  private final long[] readAtNanosByLane;
 
   /** The lane at which the round-robin selection for the next read begins. */
-  private int first;
+  private int nextStartLane;
 
   /**
    * For each lane, the most lanes that a read including it may have. The limit halves with each
@@ -56,15 +56,15 @@ public final class LaneReader {
    * did not fit into a shared read is read alone too: a message that exceeds the byte limit is
    * returned only as the first row of a read.
    */
-  private final int[] width;
+  private final int[] maxLanesPerRead;
 
   /** Whether the last read has left out a lane whose request was due. */
-  private boolean leftOut;
+  private boolean dueLaneLeftOut;
 
   /** The row limit per lane of the current read, and the number of rows that the read returned. */
-  private int share;
+  private int rowLimitPerLane;
 
-  private int returned;
+  private int returnedRowCount;
 
   /**
    * @param deliveries runs the passing of one read to its lanes, on the calling thread
@@ -75,26 +75,26 @@ public final class LaneReader {
       ReadPace pace,
       BooleanSupplier memoryIsFull,
       Executor deliveries,
-      LongSupplier nanos) {
+      LongSupplier nanoClock) {
     this.store = store;
     this.lanes = lanes;
     this.pace = pace;
     this.memoryIsFull = memoryIsFull;
     this.deliveries = deliveries;
-    this.nanos = nanos;
-    this.readAt = new long[lanes.size()];
-    this.width = new int[lanes.size()];
-    Arrays.fill(width, lanes.size());
-    Arrays.fill(readAt, nanos.getAsLong());
+    this.nanoClock = nanoClock;
+    this.readAtNanosByLane = new long[lanes.size()];
+    this.maxLanesPerRead = new int[lanes.size()];
+    Arrays.fill(maxLanesPerRead, lanes.size());
+    Arrays.fill(readAtNanosByLane, nanoClock.getAsLong());
   }
 
   /** When the next read is due, for the requests that are open now. */
-  long dueAt() {
+  long nextReadNanos() {
     long due = pace.pollDueAt();
     for (int lane = 0; lane < lanes.size(); lane++) {
-      Request request = lanes.get(lane).request();
-      if (request != null && (request.behind() || leftOut)) {
-        long ofLane = pace.backlogDueAt(request, readAt[lane]);
+      Request request = lanes.get(lane).pendingRequest();
+      if (request != null && (request.laneIsBehind() || dueLaneLeftOut)) {
+        long ofLane = pace.backlogDueAt(request, readAtNanosByLane[lane]);
         due = ofLane - due < 0 ? ofLane : due;
       }
     }
@@ -103,93 +103,99 @@ public final class LaneReader {
 
   /** Reads once, and passes the rows to their lanes. */
   public Outcome read(Consumer<Throwable> failures) {
-    long begun = nanos.getAsLong();
+    long begun = nanoClock.getAsLong();
     pace.beginRead(begun);
     Outcome outcome = Outcome.FAILED;
     try {
-      List<Request> requests = select(begun);
-      outcome = requests.isEmpty() ? Outcome.NOT_ASKED : serve(requests, begun);
+      List<Request> requests = selectDueRequests(begun);
+      outcome = requests.isEmpty() ? Outcome.NOT_ASKED : serveRequests(requests, begun);
     } catch (RuntimeException | Error failure) {
       failures.accept(failure);
     }
-    pace.endRead(outcome, returned, begun, nanos.getAsLong());
+    pace.endRead(outcome, returnedRowCount, begun, nanoClock.getAsLong());
     return outcome;
   }
 
-  private Outcome serve(List<Request> requests, long begun) {
-    List<LaneSeek> seeks = requests.stream().map(request -> limit(request.seek())).toList();
+  private Outcome serveRequests(List<Request> requests, long begun) {
+    List<LaneSeek> seeks = requests.stream().map(request -> limitRows(request.seek())).toList();
     List<Request> searches = requests.stream().filter(Request::isSearch).toList();
     LanePages pages;
     try {
-      pages = store.readLanes(seeks, BYTES);
+      pages = store.readLanes(seeks, BYTES_PER_READ);
     } catch (RuntimeException | Error failure) {
-      seeks.forEach(seek -> width[seek.lease().lane()] = Math.max(1, seeks.size() / 2));
+      seeks.forEach(seek -> maxLanesPerRead[seek.lease().lane()] = Math.max(1, seeks.size() / 2));
       if (seeks.size() == 1) {
-        readAt[seeks.get(0).lease().lane()] = nanos.getAsLong() + ReadPace.LONGEST;
+        readAtNanosByLane[seeks.get(0).lease().lane()] =
+            nanoClock.getAsLong() + ReadPace.MAX_POLL_PAUSE_NANOS;
       }
       for (Request search : searches) { // an open search would block the lane's ordinary reads
-        deliver(
-            search, new Answer(List.of(), false, null, pace.endSearch(begun, nanos.getAsLong())));
+        deliverToLane(
+            search,
+            new Answer(List.of(), false, null, pace.endSearch(begun, nanoClock.getAsLong())));
       }
       throw failure;
     }
-    long searchAt = searches.isEmpty() ? begun : pace.endSearch(begun, nanos.getAsLong());
+    long searchAt = searches.isEmpty() ? begun : pace.endSearch(begun, nanoClock.getAsLong());
     Map<LaneLease, List<OutboxRow>> found = pages.rows();
-    boolean cut = found.values().stream().mapToLong(Rows::size).sum() >= BYTES / 2;
-    returned = found.values().stream().mapToInt(List::size).sum();
+    boolean cut = found.values().stream().mapToLong(Rows::bodyBytes).sum() >= BYTES_PER_READ / 2;
+    returnedRowCount = found.values().stream().mapToInt(List::size).sum();
     List<Runnable> answers = new ArrayList<>();
-    boolean more = leftOut || !searches.isEmpty();
+    boolean more = dueLaneLeftOut || !searches.isEmpty();
     for (int i = 0; i < requests.size(); i++) {
       Request request = requests.get(i);
       LaneLease lease = seeks.get(i).lease();
       List<OutboxRow> rows = found.get(lease);
       Long sum = pages.sums().get(lease);
-      width[lease.lane()] = rows != null && rows.isEmpty() && returned > 0 ? 1 : lanes.size();
+      maxLanesPerRead[lease.lane()] =
+          rows != null && rows.isEmpty() && returnedRowCount > 0 ? 1 : lanes.size();
       if (rows != null) {
         boolean behind = cut || rows.isEmpty() || rows.size() >= seeks.get(i).read().most();
-        answers.add(() -> deliver(request, new Answer(rows, behind, sum, searchAt)));
+        answers.add(() -> deliverToLane(request, new Answer(rows, behind, sum, searchAt)));
         more |= behind;
-      } else if (request.behind() || sum != null) {
-        answers.add(() -> deliver(request, new Answer(List.of(), false, sum, searchAt)));
+      } else if (request.laneIsBehind() || sum != null) {
+        answers.add(() -> deliverToLane(request, new Answer(List.of(), false, sum, searchAt)));
       }
     }
     deliveries.execute(() -> answers.forEach(Runnable::run));
     return more ? Outcome.MORE : found.isEmpty() ? Outcome.EMPTY : Outcome.FOUND;
   }
 
-  private void deliver(Request request, Answer answer) {
+  private void deliverToLane(Request request, Answer answer) {
     lanes.get(request.seek().lease().lane()).deliver(request, answer);
   }
 
-  private List<Request> select(long now) {
+  private List<Request> selectDueRequests(long now) {
     long backlogs = lanes.stream().filter(ReadingLane::isBehind).count();
-    share =
-        memoryIsFull.getAsBoolean() ? 1 : (int) Math.max(LEAST_SHARE, ROWS / Math.max(1, backlogs));
+    rowLimitPerLane =
+        memoryIsFull.getAsBoolean()
+            ? 1
+            : (int) Math.max(MIN_ROWS_PER_BACKLOG, ROWS_PER_READ / Math.max(1, backlogs));
     Deque<Request> selected = new ArrayDeque<>();
-    int start = first;
+    int start = nextStartLane;
     int widest = lanes.size();
     int rows = 0;
     long bytes = 0;
-    leftOut = false;
+    dueLaneLeftOut = false;
     for (int i = 0; i < lanes.size(); i++) {
       int lane = (start + i) % lanes.size();
-      Request request = lanes.get(lane).request();
-      if (request == null || now - ReadPace.laneDueAt(request, readAt[lane]) < 0) {
+      Request request = lanes.get(lane).pendingRequest();
+      if (request == null || now - ReadPace.laneDueAt(request, readAtNanosByLane[lane]) < 0) {
         continue;
       }
-      if (selected.size() >= Math.min(widest, width[lane])
-          || (request.behind() && (rows >= ROWS || bytes >= BYTES))) {
-        first = leftOut ? first : lane;
-        leftOut = true;
+      if (selected.size() >= Math.min(widest, maxLanesPerRead[lane])
+          || (request.laneIsBehind() && (rows >= ROWS_PER_READ || bytes >= BYTES_PER_READ))) {
+        nextStartLane = dueLaneLeftOut ? nextStartLane : lane;
+        dueLaneLeftOut = true;
         continue;
       }
-      readAt[lane] = now;
-      widest = Math.min(widest, width[lane]);
-      if (request.behind()) {
+      readAtNanosByLane[lane] = now;
+      widest = Math.min(widest, maxLanesPerRead[lane]);
+      if (request.laneIsBehind()) {
         selected.addLast(request);
-        int most = limit(request.seek()).read().most();
-        rows += request.isSearch() ? LaneReads.BATCH : most; // a search may scan its whole lane
-        bytes += most * request.size();
+        int most = limitRows(request.seek()).read().most();
+        rows +=
+            request.isSearch() ? LaneReads.MAX_READ_ROWS : most; // a search may scan its whole lane
+        bytes += most * request.expectedBodyBytes();
       } else {
         selected.addFirst(request);
       }
@@ -198,10 +204,12 @@ public final class LaneReader {
   }
 
   /** Caps a seek's rows, to a few after a failed or empty read, which large rows may cause. */
-  private LaneSeek limit(LaneSeek seek) {
+  private LaneSeek limitRows(LaneSeek seek) {
     LaneRead read = seek.read();
     int most =
-        width[read.lease().lane()] < lanes.size() ? Math.min(share, LaneReads.FEWEST) : share;
+        maxLanesPerRead[read.lease().lane()] < lanes.size()
+            ? Math.min(rowLimitPerLane, LaneReads.MIN_READ_ROWS)
+            : rowLimitPerLane;
     LaneRead fewer =
         new LaneRead(read.lease(), read.known(), read.knownBytes(), Math.min(most, read.most()));
     return new LaneSeek(fewer, seek.from(), seek.except(), seek.sum());

@@ -24,55 +24,55 @@ import org.jspecify.annotations.Nullable;
  * rows meanwhile, so the lane withdraws the request before it drops any, and a late answer is
  * discarded.
  *
- * <p>The reader calls {@link #next}, {@link #isOpen}, {@link #isBehind} and {@link #markAnswered},
- * and the tasks of the lane call the rest.
+ * <p>The reader calls {@link #nextRequest}, {@link #hasOpenRequest}, {@link #isBehind} and {@link
+ * #markAnswered}, and the tasks of the lane call the rest.
  */
 public final class LaneReads {
   /** The most rows of one read, if messages are small. */
-  static final int BATCH = 1_000;
+  static final int MAX_READ_ROWS = 1_000;
 
   /** The rows of one read if messages are large, or their size is unknown. */
-  static final int FEWEST = 4;
+  static final int MIN_READ_ROWS = 4;
 
   /** The bytes of bodies that one read should return for a lane: 1 MiB. */
   static final long READ_BYTES = 1L << 20;
 
   /** The most rows of one read for a lane that is not behind. */
-  private static final int POLLED = 64;
+  private static final int MAX_POLL_ROWS = 64;
 
   /** With at most this many unconfirmed rows in memory, a lane has room for more. */
-  private static final int FEW = 128;
+  private static final int MIN_LOW_WATER_ROWS = 128;
 
   /** The most rows in memory at which a lane that gets no confirms still reads more. */
-  private static final int MOST_IN_MEMORY = 4 * BATCH;
+  private static final int MAX_ROWS_IN_MEMORY = 4 * MAX_READ_ROWS;
 
   /** With more bytes of bodies in memory than this, nothing more is read. */
-  private static final long MOST_BYTES = 16 * READ_BYTES;
+  private static final long MAX_BYTES_IN_MEMORY = 16 * READ_BYTES;
 
-  /** After this time without a confirm, a lane reads up to {@link #MOST_IN_MEMORY} rows. */
-  private static final long STUCK_AFTER = TimeUnit.SECONDS.toNanos(1);
+  /** After this time without a confirm, a lane reads up to {@link #MAX_ROWS_IN_MEMORY} rows. */
+  private static final long STUCK_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LaneQueue queue;
   private final LaneBypass bypass;
   private final boolean seekable;
 
-  private volatile @Nullable Request open;
+  private volatile @Nullable Request openRequest;
 
   /** Whether an answer waits for the next task of the lane. */
-  private volatile boolean answered;
+  private volatile boolean answerPending;
 
   private volatile boolean behind;
-  private long version;
-  private boolean outdated;
-  private long notBefore;
-  private long searchAt;
-  private long progress;
+  private long requestVersion;
+  private boolean requestOutdated;
+  private long nextReadNanos;
+  private long nextSearchNanos;
+  private long lastProgressNanos;
 
   /** The next read is requested at this many queued rows, so that the queue does not run empty. */
-  private int lowWater = FEW;
+  private int lowWaterRows = MIN_LOW_WATER_ROWS;
 
   /** The average size of the messages that were read last; 0 if there were none yet. */
-  private long size;
+  private long averageBodyBytes;
 
   /**
    * @param seekable whether the store can begin a read at a position, and leave out keys
@@ -82,23 +82,23 @@ public final class LaneReads {
     this.queue = queue;
     this.bypass = new LaneBypass(queue, destinations, pace, now);
     this.seekable = seekable;
-    this.notBefore = now;
-    this.progress = now;
-    this.searchAt = now + ReadPace.AFTER_USELESS;
+    this.nextReadNanos = now;
+    this.lastProgressNanos = now;
+    this.nextSearchNanos = now + ReadPace.NO_PROGRESS_PAUSE_NANOS;
   }
 
   /** The request to serve; null if there is none. */
-  public @Nullable Request next() {
-    return answered ? null : open;
+  public @Nullable Request nextRequest() {
+    return answerPending ? null : openRequest;
   }
 
   /** Stops serving the open request, whose answer waits for the lane's next task. */
   public void markAnswered() {
-    answered = true;
+    answerPending = true;
   }
 
-  public boolean isOpen() {
-    return open != null;
+  public boolean hasOpenRequest() {
+    return openRequest != null;
   }
 
   /** Whether the store may have more rows for the lane than a poll returns. */
@@ -111,89 +111,98 @@ public final class LaneReads {
   }
 
   /** Marks the open request for replacement, as when it lists rows that were deleted since. */
-  public void outdate() {
-    outdated = true;
+  public void markRequestOutdated() {
+    requestOutdated = true;
   }
 
   /** Records that the store may have rows that the lane has not read. */
-  public void fallBehind() {
-    outdated = true;
+  public void markBehind() {
+    requestOutdated = true;
     behind = true;
   }
 
-  public void withdraw() {
-    version++;
-    open = null;
+  public void withdrawRequest() {
+    requestVersion++;
+    openRequest = null;
   }
 
   /** Withdraws the open request and resets the read position, so that the lane is read anew. */
   public void clear() {
-    withdraw();
-    fallBehind();
+    withdrawRequest();
+    markBehind();
     bypass.clear();
   }
 
   /** Records the time of a confirm. */
   public void recordProgress(long now) {
-    progress = now;
+    lastProgressNanos = now;
   }
 
   /** Skips the rows of stalled destinations and keys, and rereads the rows of recovered ones. */
-  public void skip(LaneQueue.Stalls stalls, boolean full, long now) {
-    if (seekable && bypass.update(stalls, full, now)) {
-      withdraw();
-      fallBehind();
+  public void skipStalledGroups(LaneQueue.Stalls stalls, boolean memoryFull, long now) {
+    if (seekable && bypass.updateSkippedGroups(stalls, memoryFull, now)) {
+      withdrawRequest();
+      markBehind();
     }
   }
 
   /**
    * Opens a request, or replaces an outdated one, whose answer is still accepted.
    *
-   * @param full whether the relay has no memory left; then only an empty lane has room
+   * @param memoryFull whether the relay has no memory left; then only an empty lane has room
    * @return whether the reader should be woken for the request
    */
-  public boolean request(LaneLease lease, boolean full, long now) {
-    Request current = open;
+  public boolean requestRows(LaneLease lease, boolean memoryFull, long now) {
+    Request current = openRequest;
     LaneSeek.Sum sum = bypass.neededSum(now);
-    if (current != null && (current.isSearch() || (!outdated && sum == current.seek().sum()))) {
+    if (current != null
+        && (current.isSearch() || (!requestOutdated && sum == current.seek().sum()))) {
       return false;
     }
-    Set<SequenceKey> busy = current == null && !full ? beginSearch(now) : Set.of();
-    if (busy.isEmpty() && !hasRoom(full, now)) {
-      withdraw();
+    Set<SequenceKey> busy = current == null && !memoryFull ? beginSearch(now) : Set.of();
+    if (busy.isEmpty() && !hasRoom(memoryFull, now)) {
+      withdrawRequest();
       behind = true; // nothing is known about rows that are appended meanwhile
       return false;
     }
-    int most = Math.min(rowsThatFit(), busy.isEmpty() ? (behind ? BATCH : POLLED) : FEW);
+    int most =
+        Math.min(
+            rowsThatFit(),
+            busy.isEmpty() ? (behind ? MAX_READ_ROWS : MAX_POLL_ROWS) : MIN_LOW_WATER_ROWS);
     LaneSeek seek =
-        bypass.seek(new LaneRead(lease, queue.messageIds(), queue.bytes(), most), busy, sum);
-    outdated = false;
-    open = new Request(seek, behind, size, bypass.dueAt(notBefore, sum), version);
+        bypass.buildSeek(
+            new LaneRead(lease, queue.messageIds(), queue.unconfirmedBytes(), most), busy, sum);
+    requestOutdated = false;
+    openRequest =
+        new Request(
+            seek, behind, averageBodyBytes, bypass.dueAt(nextReadNanos, sum), requestVersion);
     return behind;
   }
 
-  private boolean hasRoom(boolean full, long now) {
-    if (canFillReads(queue.confirmed().count(), 2)) {
+  private boolean hasRoom(boolean memoryFull, long now) {
+    if (canFillReads(queue.confirmedRows().count(), 2)) {
       return false; // no more is read, so that each deletion stays short
     }
-    int rows = queue.size() - bypass.kept().rows();
-    long bytes = queue.bytes() - bypass.kept().bytes();
-    int most = now - progress > STUCK_AFTER ? MOST_IN_MEMORY : lowWater;
-    return rows <= 0 || (!full && rows <= most && bytes < MOST_BYTES);
+    int rows = queue.size() - bypass.keptRows().rows();
+    long bytes = queue.unconfirmedBytes() - bypass.keptRows().bytes();
+    int most = now - lastProgressNanos > STUCK_AFTER_NANOS ? MAX_ROWS_IN_MEMORY : lowWaterRows;
+    return rows <= 0 || (!memoryFull && rows <= most && bytes < MAX_BYTES_IN_MEMORY);
   }
 
   /** Whether the confirmed rows should be deleted at once, since they would delay reading. */
   public boolean needsDeletion() {
-    return behind || canFillReads(queue.confirmed().count(), 1);
+    return behind || canFillReads(queue.confirmedRows().count(), 1);
   }
 
   private boolean canFillReads(int rows, int reads) {
-    return rows >= reads * BATCH || rows * size >= reads * READ_BYTES;
+    return rows >= reads * MAX_READ_ROWS || rows * averageBodyBytes >= reads * READ_BYTES;
   }
 
   /** The row limit of a read. Tight, since MariaDB and MySQL load a message to compute its size. */
   private int rowsThatFit() {
-    return size == 0 ? FEWEST : (int) Math.max(FEWEST, Math.min(BATCH, READ_BYTES / size));
+    return averageBodyBytes == 0
+        ? MIN_READ_ROWS
+        : (int) Math.max(MIN_READ_ROWS, Math.min(MAX_READ_ROWS, READ_BYTES / averageBodyBytes));
   }
 
   /** Returns the busy keys to leave out of a search for other keys' rows; empty if none is due. */
@@ -201,14 +210,16 @@ public final class LaneReads {
     if (!seekable
         || !behind
         || bypass.isScanning()
-        || now - searchAt < 0
-        || !LaneQueue.areMany(queue.size(), queue.bytes())) {
+        || now - nextSearchNanos < 0
+        || !LaneQueue.canDelayOthers(queue.size(), queue.unconfirmedBytes())) {
       return Set.of();
     }
-    searchAt = now + ReadPace.AFTER_USELESS;
+    nextSearchNanos = now + ReadPace.NO_PROGRESS_PAUSE_NANOS;
     LaneQueue.Busy busy = queue.findBusyKeys();
-    boolean fits = queue.size() <= 2 * MOST_IN_MEMORY && queue.bytes() < 2 * MOST_BYTES;
-    return fits && busy.otherRows() <= FEW ? busy.keys() : Set.of();
+    boolean fits =
+        queue.size() <= 2 * MAX_ROWS_IN_MEMORY
+            && queue.unconfirmedBytes() < 2 * MAX_BYTES_IN_MEMORY;
+    return fits && busy.otherRows() <= MIN_LOW_WATER_ROWS ? busy.keys() : Set.of();
   }
 
   /**
@@ -216,10 +227,10 @@ public final class LaneReads {
    *
    * @param lease the present lease of the lane
    */
-  public void accept(Request request, Answer answer, @Nullable LaneLease lease, long now) {
-    boolean valid = request.version() == version && request.seek().lease().equals(lease);
-    withdraw();
-    answered = false;
+  public void acceptAnswer(Request request, Answer answer, @Nullable LaneLease lease, long now) {
+    boolean valid = request.version() == requestVersion && request.seek().lease().equals(lease);
+    withdrawRequest();
+    answerPending = false;
     if (!valid) {
       behind = true;
       return;
@@ -229,19 +240,23 @@ public final class LaneReads {
     boolean unfinished = bypass.addToQueue(request, answer, now);
     boolean added = queue.size() > before;
     if (request.isSearch()) {
-      searchAt = added ? answer.searchAt() : ReadPace.later(searchAt, answer.searchAt());
+      nextSearchNanos =
+          added
+              ? answer.nextSearchNanos()
+              : ReadPace.laterOf(nextSearchNanos, answer.nextSearchNanos());
       return;
     }
-    behind = answer.more() || unfinished;
-    lowWater = Math.max(FEW, rows.size() / 2);
-    progress = added ? now : progress;
-    boolean useful = added || unfinished || bypass.position() != request.seek().from();
-    notBefore = now + (useful || rows.isEmpty() ? 0 : ReadPace.AFTER_USELESS);
+    behind = answer.mayHaveMore() || unfinished;
+    lowWaterRows = Math.max(MIN_LOW_WATER_ROWS, rows.size() / 2);
+    lastProgressNanos = added ? now : lastProgressNanos;
+    boolean useful = added || unfinished || bypass.readPosition() != request.seek().from();
+    nextReadNanos = now + (useful || rows.isEmpty() ? 0 : ReadPace.NO_PROGRESS_PAUSE_NANOS);
     if (!rows.isEmpty()) {
-      size = Math.max(1, Rows.size(rows) / rows.size());
-    } else if (answer.more()) { // the lane's first message may have exceeded the remaining bytes
-      size = Math.max(size, READ_BYTES / FEWEST);
-      notBefore = now + ReadPace.SHORTEST;
+      averageBodyBytes = Math.max(1, Rows.bodyBytes(rows) / rows.size());
+    } else if (answer
+        .mayHaveMore()) { // the lane's first message may have exceeded the remaining bytes
+      averageBodyBytes = Math.max(averageBodyBytes, READ_BYTES / MIN_READ_ROWS);
+      nextReadNanos = now + ReadPace.MIN_POLL_PAUSE_NANOS;
     }
   }
 }

@@ -12,52 +12,52 @@ import java.util.concurrent.TimeUnit;
  * steady clock. Thread-safe.
  */
 public final class ReadPace {
-  private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long NANOS_PER_MILLI = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** The pause after a read that found rows: 10 ms. It doubles with each empty read. */
-  static final long SHORTEST = 10 * MILLI;
+  static final long MIN_POLL_PAUSE_NANOS = 10 * NANOS_PER_MILLI;
 
   /** The pause after a read that added no new rows, and between searches of a lane: 100 ms. */
-  static final long AFTER_USELESS = 100 * MILLI;
+  static final long NO_PROGRESS_PAUSE_NANOS = 100 * NANOS_PER_MILLI;
 
   /** The longest poll pause of a single relay, and the pause of an unreadable lane: 1 s. */
-  static final long LONGEST = 1_000 * MILLI;
+  static final long MAX_POLL_PAUSE_NANOS = 1_000 * NANOS_PER_MILLI;
 
   /** The longest poll pause with several instances, as the others cannot wake this relay: 80 ms. */
-  private static final long LONGEST_SHARED = 80 * MILLI;
+  private static final long MAX_SHARED_PAUSE_NANOS = 80 * NANOS_PER_MILLI;
 
   /** The longest pause in an idle, shared outbox: 125 ms per other relay, and at least 250 ms. */
-  private static final long IDLE_PER_RELAY = 125 * MILLI;
+  private static final long IDLE_PAUSE_PER_RELAY_NANOS = 125 * NANOS_PER_MILLI;
 
-  private static final long IDLE_AFTER = TimeUnit.MINUTES.toNanos(1);
+  private static final long IDLE_AFTER_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final Duration STEADY_INTERVAL = Duration.ofMillis(25);
 
   /** An expensive read is followed by a cooldown of 6 times its cost, and of at most 5 s. */
-  private static final int REST_PER_COST = 6;
+  private static final int COOLDOWN_FACTOR = 6;
 
-  private static final long LONGEST_REST = 5_000 * MILLI;
+  private static final long MAX_COOLDOWN_NANOS = 5_000 * NANOS_PER_MILLI;
 
   /**
    * The read time per returned row that is not counted as cost: 0.5 ms. Otherwise a cooldown would
    * make the next read larger and slower.
    */
-  private static final long FREE_PER_ROW = MILLI / 2;
+  private static final long UNCOUNTED_NANOS_PER_ROW = NANOS_PER_MILLI / 2;
 
   /**
    * The pause between two polls of a lane for each known row, whose id the store must look at.
    * Without it, one stalled lane would make every read expensive, and all lanes would wait for the
    * rests.
    */
-  private static final long PER_KNOWN_ROW = TimeUnit.MICROSECONDS.toNanos(200);
+  private static final long PAUSE_PER_KNOWN_ROW_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
   /** The pause between sums of ids for each skipped row: 2 µs, or at most 500,000 ids a second. */
-  private static final long PER_SKIPPED_ROW = TimeUnit.MICROSECONDS.toNanos(2);
+  private static final long PAUSE_PER_SKIPPED_ROW_NANOS = TimeUnit.MICROSECONDS.toNanos(2);
 
   /** A lane without new rows waits 10 times the pause between sums of ids before the next sum. */
-  private static final int IDLE_SUM_PAUSES = 10;
+  private static final int IDLE_SUM_PAUSE_FACTOR = 10;
 
   /** Searches that leave out busy keys take at most a tenth of the reader's time. */
-  private static final int TIME_PER_SEARCH = 10;
+  private static final int SEARCH_INTERVAL_FACTOR = 10;
 
   /** The result of a read, which decides when the next one is due. */
   public enum Outcome {
@@ -73,43 +73,45 @@ public final class ReadPace {
     }
   }
 
-  private final long leastPause;
-  private final BatchPace steady;
+  private final long minPauseNanos;
+  private final BatchPace steadyTrafficPace;
 
   /**
    * The durations of the last reads. The shortest counts, so that an outlier causes no cooldown.
    */
-  private final long[] reads = new long[3];
+  private final long[] recentReadNanos = new long[3];
 
   /** The durations of the last deletions. The longest counts, since waits for a pool vary. */
-  private final long[] deletions = new long[3];
+  private final long[] recentDeletionNanos = new long[3];
 
-  private long pause = SHORTEST;
-  private long pollAt;
-  private long earliest;
-  private long failedUntil;
-  private long restUntil;
-  private long searchAt;
-  private long quietSince;
+  private long pollPauseNanos = MIN_POLL_PAUSE_NANOS;
+  private long nextPollNanos;
+  private long earliestReadNanos;
+  private long failurePauseEndNanos;
+  private long cooldownUntilNanos;
+  private long nextSearchNanos;
+  private long quietSinceNanos;
   private long skippedRows;
-  private boolean appended;
-  private int relays = 1;
+  private boolean appendedSinceRead;
+  private int relayCount = 1;
 
-  public ReadPace(Duration leastPause, long now) {
-    this.leastPause = leastPause.toNanos();
-    this.steady = new BatchPace(STEADY_INTERVAL, now);
-    pollAt = earliest = failedUntil = restUntil = searchAt = quietSince = now;
+  public ReadPace(Duration minPause, long now) {
+    this.minPauseNanos = minPause.toNanos();
+    this.steadyTrafficPace = new BatchPace(STEADY_INTERVAL, now);
+    nextPollNanos =
+        earliestReadNanos =
+            failurePauseEndNanos = cooldownUntilNanos = nextSearchNanos = quietSinceNanos = now;
   }
 
   /** Records an append of this process, and returns whether it is the first since the last read. */
   public synchronized boolean recordAppend() {
-    boolean first = !appended;
-    appended = true;
+    boolean first = !appendedSinceRead;
+    appendedSinceRead = true;
     return first;
   }
 
-  public synchronized void setRelays(int count) {
-    relays = count;
+  public synchronized void setRelayCount(int count) {
+    relayCount = count;
   }
 
   /**
@@ -117,10 +119,10 @@ public final class ReadPace {
    * connection and round trips too, but old snapshots do not slow it.
    */
   public synchronized void recordDeletion(long nanos) {
-    push(deletions, nanos);
+    addSample(recentDeletionNanos, nanos);
   }
 
-  private static void push(long[] latest, long value) {
+  private static void addSample(long[] latest, long value) {
     System.arraycopy(latest, 0, latest, 1, latest.length - 1);
     latest[0] = value;
   }
@@ -132,72 +134,83 @@ public final class ReadPace {
 
   /** Whether no message has arrived for a minute. */
   public synchronized boolean isIdle(long now) {
-    return now - quietSince >= IDLE_AFTER;
+    return now - quietSinceNanos >= IDLE_AFTER_NANOS;
   }
 
   /** When the next read is due, unless a lane is behind. */
   synchronized long pollDueAt() {
-    return later(appended ? earliest : later(earliest, pollAt), later(steady.dueAt(), restUntil));
+    return laterOf(
+        appendedSinceRead ? earliestReadNanos : laterOf(earliestReadNanos, nextPollNanos),
+        laterOf(steadyTrafficPace.dueAtNanos(), cooldownUntilNanos));
   }
 
   /** When the next read may begin for a lane that is behind. */
   synchronized long backlogDueAt(Request request, long readAt) {
-    return later(later(earliest, failedUntil), laneDueAt(request, readAt));
+    return laterOf(laterOf(earliestReadNanos, failurePauseEndNanos), laneDueAt(request, readAt));
   }
 
   /** The earliest time of a lane's next read, given the time of its last one. */
   static long laneDueAt(Request request, long readAt) {
-    long known = request.behind() ? 0 : request.seek().read().known().size();
-    return later(request.notBefore(), readAt + known * PER_KNOWN_ROW);
+    long known = request.laneIsBehind() ? 0 : request.seek().read().known().size();
+    return laterOf(request.notBeforeNanos(), readAt + known * PAUSE_PER_KNOWN_ROW_NANOS);
   }
 
   /** Resets the pause after an append, since an append may be announced before its commit. */
   synchronized void beginRead(long now) {
-    if (appended) {
-      appended = false;
-      pause = SHORTEST / 2;
-      quietSince = now;
+    if (appendedSinceRead) {
+      appendedSinceRead = false;
+      pollPauseNanos = MIN_POLL_PAUSE_NANOS / 2;
+      quietSinceNanos = now;
     }
   }
 
   synchronized void endRead(Outcome outcome, int rows, long begun, long now) {
-    quietSince = outcome.hasRows() ? now : quietSince;
-    pause = outcome.hasRows() ? SHORTEST : Math.min(2 * pause, longestPause(now));
-    pollAt = now + pause;
-    earliest = begun + leastPause;
-    failedUntil = outcome == Outcome.FAILED ? pollAt : now;
+    quietSinceNanos = outcome.hasRows() ? now : quietSinceNanos;
+    pollPauseNanos =
+        outcome.hasRows() ? MIN_POLL_PAUSE_NANOS : Math.min(2 * pollPauseNanos, longestPause(now));
+    nextPollNanos = now + pollPauseNanos;
+    earliestReadNanos = begun + minPauseNanos;
+    failurePauseEndNanos = outcome == Outcome.FAILED ? nextPollNanos : now;
     if (outcome != Outcome.NOT_ASKED && outcome != Outcome.MORE) {
-      steady.spend(begun);
+      steadyTrafficPace.recordTransaction(begun);
     }
     if (outcome == Outcome.FOUND || outcome == Outcome.EMPTY) {
-      push(reads, now - begun - rows * FREE_PER_ROW);
-      long cost = Arrays.stream(reads).min().orElse(0) - Arrays.stream(deletions).max().orElse(0);
-      restUntil = now + Math.min(LONGEST_REST, REST_PER_COST * cost);
+      addSample(recentReadNanos, now - begun - rows * UNCOUNTED_NANOS_PER_ROW);
+      long cost =
+          Arrays.stream(recentReadNanos).min().orElse(0)
+              - Arrays.stream(recentDeletionNanos).max().orElse(0);
+      cooldownUntilNanos = now + Math.min(MAX_COOLDOWN_NANOS, COOLDOWN_FACTOR * cost);
     }
   }
 
   private long longestPause(long now) {
-    long shared = isIdle(now) ? Math.max(2, relays - 1) * IDLE_PER_RELAY : LONGEST_SHARED;
-    return relays > 1 ? Math.min(shared, LONGEST) : LONGEST;
+    long shared =
+        isIdle(now)
+            ? Math.max(2, relayCount - 1) * IDLE_PAUSE_PER_RELAY_NANOS
+            : MAX_SHARED_PAUSE_NANOS;
+    return relayCount > 1 ? Math.min(shared, MAX_POLL_PAUSE_NANOS) : MAX_POLL_PAUSE_NANOS;
   }
 
   /** Counts a read with searches, and returns when their lanes may search again. */
   synchronized long endSearch(long begun, long now) {
-    searchAt = later(searchAt, begun) + TIME_PER_SEARCH * (now - begun);
-    return searchAt;
+    nextSearchNanos = laterOf(nextSearchNanos, begun) + SEARCH_INTERVAL_FACTOR * (now - begun);
+    return nextSearchNanos;
   }
 
   /** When a lane that skips rows may next ask for their sum of ids, which new rows require. */
   synchronized long sumAllowedAt(long checkedAt) {
-    return checkedAt + skippedRows * PER_SKIPPED_ROW;
+    return checkedAt + skippedRows * PAUSE_PER_SKIPPED_ROW_NANOS;
   }
 
   /** Whether the sum of a lane's skipped ids is due for a check even without new rows. */
   synchronized boolean isSumDue(long checkedAt, long now) {
-    return now - checkedAt >= Math.max(LONGEST, IDLE_SUM_PAUSES * skippedRows * PER_SKIPPED_ROW);
+    return now - checkedAt
+        >= Math.max(
+            MAX_POLL_PAUSE_NANOS,
+            IDLE_SUM_PAUSE_FACTOR * skippedRows * PAUSE_PER_SKIPPED_ROW_NANOS);
   }
 
-  static long later(long one, long other) {
+  static long laterOf(long one, long other) {
     return one - other > 0 ? one : other;
   }
 }

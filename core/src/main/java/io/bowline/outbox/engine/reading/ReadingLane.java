@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /** What the reader needs of a lane. Thread-safe. */
 public interface ReadingLane {
   /** The lane's request for the next read; null if there is none. */
-  @Nullable Request request();
+  @Nullable Request pendingRequest();
 
   void deliver(Request request, Request.Answer answer);
 
@@ -17,5 +17,5 @@ public interface ReadingLane {
   boolean isBusy();
 
   /** Runs a task if the lane waits for time to pass, for memory, or for its lease's renewal. */
-  void signalIfWaiting();
+  void scheduleTaskIfWaiting();
 }

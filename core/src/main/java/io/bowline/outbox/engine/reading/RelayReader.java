@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  */
 public final class RelayReader {
   /** How often lanes and deletions are woken while rows wait for a back-off or result: 100 ms. */
-  private static final long PROMPTED_EVERY = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long WAKE_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Machine machine;
   private final SteadyClock clock;
@@ -58,16 +58,16 @@ public final class RelayReader {
     try {
       while (!stopped) {
         long now = clock.nanos();
-        boolean due = now - reader.dueAt() >= 0;
+        boolean due = now - reader.nextReadNanos() >= 0;
         if (due || now - promptAt >= 0) {
-          promptAt = now + PROMPTED_EVERY;
-          lanes.forEach(ReadingLane::signalIfWaiting);
+          promptAt = now + WAKE_INTERVAL_NANOS;
+          lanes.forEach(ReadingLane::scheduleTaskIfWaiting);
           deletes.startIfDue();
         }
         last = due ? reader.read(failures) : last;
         boolean busy =
             last.hasRows() || deletes.hasWaiting() || lanes.stream().anyMatch(ReadingLane::isBusy);
-        long pause = Math.min(reader.dueAt() - now, busy ? promptAt - now : Long.MAX_VALUE);
+        long pause = Math.min(reader.nextReadNanos() - now, busy ? promptAt - now : Long.MAX_VALUE);
         var unused =
             machine.poll(wakeUps, Duration.ofNanos(Math.max(0, now + pause - clock.nanos())));
       }

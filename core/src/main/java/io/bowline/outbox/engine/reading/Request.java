@@ -9,21 +9,27 @@ import org.jspecify.annotations.Nullable;
 /**
  * The request of a lane for rows.
  *
- * @param behind whether the store may have a backlog for the lane
- * @param size the likely bytes of a body
- * @param notBefore when the request may be served, in nanoseconds of a steady clock
+ * @param laneIsBehind whether the store may have a backlog for the lane
+ * @param expectedBodyBytes the likely bytes of a body
+ * @param notBeforeNanos when the request may be served, in nanoseconds of a steady clock
  * @param version changes whenever the lane withdraws a request
  */
-public record Request(LaneSeek seek, boolean behind, long size, long notBefore, long version) {
+public record Request(
+    LaneSeek seek,
+    boolean laneIsBehind,
+    long expectedBodyBytes,
+    long notBeforeNanos,
+    long version) {
   /**
    * The result of a request.
    *
-   * @param more whether the store may have further rows
-   * @param sum the sum of the row ids up to the read position; null if the store was not asked for
-   *     it
-   * @param searchAt after a search, when the lane may search again
+   * @param mayHaveMore whether the store may have further rows
+   * @param sumOfIds the sum of the row ids up to the read position; null if the store was not asked
+   *     for it
+   * @param nextSearchNanos after a search, when the lane may search again
    */
-  public record Answer(List<OutboxRow> rows, boolean more, @Nullable Long sum, long searchAt) {}
+  public record Answer(
+      List<OutboxRow> rows, boolean mayHaveMore, @Nullable Long sumOfIds, long nextSearchNanos) {}
 
   /** Whether the request leaves out busy keys, to find the rows of other keys. */
   public boolean isSearch() {

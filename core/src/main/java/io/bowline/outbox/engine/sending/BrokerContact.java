@@ -17,73 +17,74 @@ import org.jspecify.annotations.Nullable;
  * be the fault of one topic, so the relay pings the broker, and counts as cut off while the pings
  * get no answer. If the broker answers but stores nothing, only another relay can show where the
  * fault is, so this relay backs off, twice as long each time. If the others cannot send the stalled
- * rows either, the back-off ends when those rows are gone. The lease thread calls {@link #check}
- * and {@link #reviewRest}; any thread may call the other methods.
+ * rows either, the back-off ends when those rows are gone. The lease thread calls {@link
+ * #checkIfLanesMustBeLeft} and {@link #endBackoffIfCauseIsGone}; any thread may call the other
+ * methods.
  */
 public final class BrokerContact {
   /** If the lease is below 5 s, the timeouts for the broker are derived from 5 s instead. */
-  private static final long LEAST_PATIENCE = TimeUnit.SECONDS.toNanos(5);
+  private static final long MIN_BASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
    * Limits the relay's back-off to 16 leases, which also bounds the delay if the other relay fails
    * meanwhile.
    */
-  private static final int MOST_DOUBLINGS = 4;
+  private static final int MAX_BACKOFF_DOUBLINGS = 4;
 
-  private static final String CUT_OFF =
+  private static final String CUT_OFF_MESSAGE =
       "This relay cannot reach its broker, and leaves its lanes to any other relay until it can."
           + " Check the network and the login of this instance: ";
-  private static final String NOTHING_STORED =
+  private static final String NOTHING_STORED_MESSAGE =
       "The broker stores no messages of this relay, which leaves its lanes to any other relay and"
           + " tries again later. If the topic exists, check the permissions of this instance. ";
 
   private final Connected broker;
-  private final Executor threads;
-  private final long patience;
+  private final Executor pingExecutor;
+  private final long baseTimeoutNanos;
 
   /** The topic of the stall that is examined; null if there is none. */
-  private @Nullable String stalled;
+  private @Nullable String stalledTopic;
 
   /** A topic with a confirm. Every second ping uses it, since the stalled topic may fail alone. */
-  private volatile @Nullable String confirmed;
+  private volatile @Nullable String confirmedTopic;
 
   /** Whether a message was confirmed since the last check, and when the first one was. */
-  private volatile boolean stored;
+  private volatile boolean confirmedSinceCheck;
 
-  private volatile long storedAt;
-  private boolean asksForConfirmed;
-  private long unansweredSince;
-  private long stalledSince;
-  private long restUntil;
-  private int rests;
-  private long restingSince;
+  private volatile long firstConfirmNanos;
+  private boolean pingsConfirmedTopicNext;
+  private long unansweredSinceNanos;
+  private long stalledSinceNanos;
+  private long backoffUntilNanos;
+  private int backoffDoublings;
+  private long backoffSinceNanos;
 
   /** The rows that caused the relay's back-off were appended before this time. */
-  private long stalledRowsBefore;
+  private long stalledRowsCutoffNanos;
 
   /**
    * Whether the stalled rows still waited one lease after this relay had left them to other relays.
    */
-  private boolean othersFailToo;
+  private boolean otherRelaysFailToo;
 
   private volatile boolean retryRequested;
-  private volatile boolean answered;
+  private volatile boolean pingAnswered;
   private volatile boolean pinging;
-  private volatile String cause = "no answer";
-  private volatile @Nullable String trouble;
+  private volatile String pingFailureCause = "no answer";
+  private volatile @Nullable String reasonToLeaveLanes;
 
-  public BrokerContact(Connected broker, Executor threads, Duration lease, long now) {
+  public BrokerContact(Connected broker, Executor pingExecutor, Duration lease, long now) {
     this.broker = broker;
-    this.threads = threads;
-    this.patience = Math.max(LEAST_PATIENCE, lease.toNanos());
-    storedAt = restUntil = now;
+    this.pingExecutor = pingExecutor;
+    this.baseTimeoutNanos = Math.max(MIN_BASE_TIMEOUT_NANOS, lease.toNanos());
+    firstConfirmNanos = backoffUntilNanos = now;
   }
 
   public void recordConfirm(String topic, long now) {
-    if (!stored) { // a volatile write for each confirm would be slow
-      confirmed = topic;
-      storedAt = now;
-      stored = true;
+    if (!confirmedSinceCheck) { // a volatile write for each confirm would be slow
+      confirmedTopic = topic;
+      firstConfirmNanos = now;
+      confirmedSinceCheck = true;
     }
   }
 
@@ -92,48 +93,52 @@ public final class BrokerContact {
    *
    * @param newest the stall that began last; null if there is none, or no other relay to help
    */
-  public boolean check(@Nullable Stall newest, long now) {
+  public boolean checkIfLanesMustBeLeft(@Nullable Stall newest, long now) {
     if (retryRequested) {
       retryRequested = false;
-      endRest(now);
+      endBackoff(now);
     }
-    if (stored) {
-      stored = false;
-      stalled = null;
-      endRest(now);
+    if (confirmedSinceCheck) {
+      confirmedSinceCheck = false;
+      stalledTopic = null;
+      endBackoff(now);
     }
-    if (answered || stalled == null) {
-      answered = false;
-      asksForConfirmed = true;
-      unansweredSince = now;
+    if (pingAnswered || stalledTopic == null) {
+      pingAnswered = false;
+      pingsConfirmedTopicNext = true;
+      unansweredSinceNanos = now;
     }
-    boolean lost = now - unansweredSince >= 2 * patience / 3;
-    stalledSince = lost || stalled == null ? now : stalledSince;
+    boolean lost = now - unansweredSinceNanos >= 2 * baseTimeoutNanos / 3;
+    stalledSinceNanos = lost || stalledTopic == null ? now : stalledSinceNanos;
     if (lost) {
-      restUntil = now;
-      trouble = CUT_OFF + cause;
-    } else if (newest == null || storedAt - newest.since() > Destination.STALLED_AFTER) {
-      stalled = null; // a confirm during a stall shows that only its topic or key fails
-    } else if (now - stalledSince < 2 * patience) {
-      stalled = newest.destination().topic();
+      backoffUntilNanos = now;
+      reasonToLeaveLanes = CUT_OFF_MESSAGE + pingFailureCause;
+    } else if (newest == null
+        || firstConfirmNanos - newest.sinceNanos() > Destination.STALLED_AFTER_NANOS) {
+      stalledTopic = null; // a confirm during a stall shows that only its topic or key fails
+    } else if (now - stalledSinceNanos < 2 * baseTimeoutNanos) {
+      stalledTopic = newest.destination().topic();
     } else {
-      rests = Math.min(rests + 1, MOST_DOUBLINGS);
-      restUntil = now + (patience << rests);
-      restingSince = now;
-      stalledRowsBefore =
-          othersFailToo ? stalledRowsBefore : stalledSince + Destination.STALLED_AFTER;
-      trouble = NOTHING_STORED + newest.reason(now);
-      stalled = null;
+      backoffDoublings = Math.min(backoffDoublings + 1, MAX_BACKOFF_DOUBLINGS);
+      backoffUntilNanos = now + (baseTimeoutNanos << backoffDoublings);
+      backoffSinceNanos = now;
+      stalledRowsCutoffNanos =
+          otherRelaysFailToo
+              ? stalledRowsCutoffNanos
+              : stalledSinceNanos + Destination.STALLED_AFTER_NANOS;
+      reasonToLeaveLanes = NOTHING_STORED_MESSAGE + newest.describe(now);
+      stalledTopic = null;
     }
-    trouble = lost || now - restUntil < 0 ? trouble : null;
-    String topic = stalled;
+    reasonToLeaveLanes = lost || now - backoffUntilNanos < 0 ? reasonToLeaveLanes : null;
+    String topic = stalledTopic;
     if (topic != null && !pinging) {
       pinging = true;
-      String asked = asksForConfirmed ? Objects.requireNonNullElse(confirmed, topic) : topic;
-      asksForConfirmed = !asksForConfirmed;
-      threads.execute(() -> ping(asked));
+      String asked =
+          pingsConfirmedTopicNext ? Objects.requireNonNullElse(confirmedTopic, topic) : topic;
+      pingsConfirmedTopicNext = !pingsConfirmedTopicNext;
+      pingExecutor.execute(() -> pingBroker(asked));
     }
-    return trouble != null;
+    return reasonToLeaveLanes != null;
   }
 
   /**
@@ -141,14 +146,14 @@ public final class BrokerContact {
    *
    * @param oldest asks the store for the age of its oldest row; called only during a back-off
    */
-  public void reviewRest(Supplier<Duration> oldest, long now) {
-    if (now - restUntil >= 0) {
+  public void endBackoffIfCauseIsGone(Supplier<Duration> oldest, long now) {
+    if (now - backoffUntilNanos >= 0) {
       return;
     }
-    if (oldest.get().compareTo(Duration.ofNanos(now - stalledRowsBefore)) >= 0) {
-      othersFailToo |= now - restingSince >= patience;
-    } else if (othersFailToo) {
-      endRest(now);
+    if (oldest.get().compareTo(Duration.ofNanos(now - stalledRowsCutoffNanos)) >= 0) {
+      otherRelaysFailToo |= now - backoffSinceNanos >= baseTimeoutNanos;
+    } else if (otherRelaysFailToo) {
+      endBackoff(now);
     }
   }
 
@@ -157,31 +162,31 @@ public final class BrokerContact {
     retryRequested = true;
   }
 
-  private void endRest(long now) {
-    rests = 0;
-    restUntil = now;
-    othersFailToo = false;
+  private void endBackoff(long now) {
+    backoffDoublings = 0;
+    backoffUntilNanos = now;
+    otherRelaysFailToo = false;
   }
 
-  private void ping(String topic) {
+  private void pingBroker(String topic) {
     try {
       broker.transport().ping(topic);
-      answered = true;
+      pingAnswered = true;
     } catch (RuntimeException | Error failure) {
       // A missing topic counts as an answer; a refused login counts as a lost connection.
       if (failure instanceof TransportException refusal
           && refusal.verdict() == Verdict.REFUSED
           && broker.state().away().isEmpty()) {
-        answered = true;
+        pingAnswered = true;
       }
-      cause = Stall.causeOf(failure);
+      pingFailureCause = Stall.causeOf(failure);
     } finally {
       pinging = false;
     }
   }
 
   /** Why the relay should leave its lanes, for its health; empty if it should keep them. */
-  public Optional<String> trouble() {
-    return Optional.ofNullable(trouble);
+  public Optional<String> reasonToLeaveLanes() {
+    return Optional.ofNullable(reasonToLeaveLanes);
   }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Destination implements RowGroup {
   /** After this time without a confirm, a destination or a message counts as stalled: 2 s. */
-  public static final long STALLED_AFTER = TimeUnit.SECONDS.toNanos(2);
+  public static final long STALLED_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** The lane number for messages whose lane the producer chooses. */
   static final int ANY_LANE = -1;
@@ -26,13 +26,13 @@ public final class Destination implements RowGroup {
   static final int UNKNOWN_LANE = -2;
 
   /** From this many unanswered messages on, the destination is blamed instead of their keys. */
-  private static final int SATURATED = 64;
+  private static final int SATURATED_IN_FLIGHT = 64;
 
   private final String topic;
   private final int lane;
 
   /** The number of lanes of the topic at its lookup; 0 if this destination is not one lane. */
-  private final int lanes;
+  private final int topicLaneCount;
 
   private final Retry retry;
   private final RandomGenerator random;
@@ -41,35 +41,40 @@ public final class Destination implements RowGroup {
   private int inFlight;
 
   /** The time of the last confirm, or of the first send after a time with none in flight. */
-  private long progress;
+  private long lastProgressNanos;
 
-  private boolean proven;
+  private boolean lastResultWasConfirm;
 
   /** The largest message size stored since the last refusal; -1 if none, which prevents runs. */
-  private long largestStored = -1;
+  private long largestStoredBytes = -1;
 
   /** Guards the preparation for runs. A separate lock, since its holder may wait for the broker. */
-  private final Object preparing = new Object();
+  private final Object preparationLock = new Object();
 
-  private boolean prepared;
+  private boolean preparedForRuns;
 
   private boolean paused;
-  private long pausedSince;
-  private final Backoff probes;
-  private @Nullable OrderKey probe;
-  private @Nullable OrderKey lastFailed;
+  private long pausedSinceNanos;
+  private final Backoff probeBackoff;
+  private @Nullable OrderKey probeKey;
+  private @Nullable OrderKey lastFailedKey;
 
   /** The cause of the last failure; null after a confirm. */
-  private @Nullable String cause;
+  private @Nullable String lastFailureCause;
 
   Destination(
-      String topic, int lane, int lanes, Retry retry, RandomGenerator random, HandOvers handOvers) {
+      String topic,
+      int lane,
+      int topicLaneCount,
+      Retry retry,
+      RandomGenerator random,
+      HandOvers handOvers) {
     this.topic = topic;
     this.lane = lane;
-    this.lanes = lanes;
+    this.topicLaneCount = topicLaneCount;
     this.retry = retry;
     this.random = random;
-    this.probes = new Backoff(retry, random);
+    this.probeBackoff = new Backoff(retry, random);
     this.handOvers = handOvers;
   }
 
@@ -86,8 +91,8 @@ public final class Destination implements RowGroup {
   }
 
   /** Whether the topic had this lane at its lookup; false means that the topic has grown. */
-  public boolean covers(int storedIn) {
-    return lanes == 0 || storedIn < lanes;
+  public boolean isKnownLane(int storedIn) {
+    return topicLaneCount == 0 || storedIn < topicLaneCount;
   }
 
   public HandOvers handOvers() {
@@ -95,121 +100,123 @@ public final class Destination implements RowGroup {
   }
 
   /** Whether a message of this key may be sent now; if so, it counts as in flight. */
-  synchronized boolean admit(OrderKey key, long now) {
+  synchronized boolean tryAdmit(OrderKey key, long now) {
     if (paused) {
-      if (!probes.isOver(now) || handOvers.isBusy()) {
+      if (!probeBackoff.isOver(now) || handOvers.isBusy()) {
         return false;
       }
-      probe = key;
+      probeKey = key;
       // If this probe gets no answer, the next one is due after the longest back-off.
-      probes.endAt(now + SteadyClock.nanos(retry.longest()));
+      probeBackoff.endWaitAt(now + SteadyClock.nanos(retry.longest()));
     }
     if (inFlight++ == 0) {
-      progress = now;
+      lastProgressNanos = now;
     }
     return true;
   }
 
   /** Records the size of a stored message; called only if the producer sends runs. */
   public synchronized void recordStored(long size) {
-    largestStored = Math.max(largestStored, size);
+    largestStoredBytes = Math.max(largestStoredBytes, size);
   }
 
   /** Forgets the largest stored size after a refusal, since the broker's limit may have changed. */
   public synchronized void recordRefusal() {
-    largestStored = -1;
+    largestStoredBytes = -1;
   }
 
   /**
    * Whether a message may follow one of this size in a run; if so, it counts as in flight. Nothing
    * follows a message that is likely to be refused, since stopping a run delays other runs.
    */
-  synchronized boolean admitAfter(long size) {
-    boolean admitted = proven && !paused && size <= largestStored;
+  synchronized boolean tryAdmitToRun(long previousBytes) {
+    boolean admitted = lastResultWasConfirm && !paused && previousBytes <= largestStoredBytes;
     inFlight += admitted ? 1 : 0;
     return admitted;
   }
 
   /** Runs the action once for this destination; concurrent callers wait until it has ended. */
   public void beforeFirstRun(Consumer<Destination> action) {
-    synchronized (preparing) {
-      if (!prepared) {
-        prepared = true;
+    synchronized (preparationLock) {
+      if (!preparedForRuns) {
+        preparedForRuns = true;
         action.accept(this);
       }
     }
   }
 
   /** Whether an admitted message may still be sent: during a pause, only the probe may. */
-  public synchronized boolean accepts(OrderKey key) {
-    return !paused || key.equals(probe);
+  public synchronized boolean canStillSend(OrderKey key) {
+    return !paused || key.equals(probeKey);
   }
 
   public synchronized void recordConfirm(long now) {
     inFlight--;
-    progress = now;
-    proven = true;
+    lastProgressNanos = now;
+    lastResultWasConfirm = true;
     paused = false;
-    probes.reset();
-    probe = null;
-    lastFailed = null;
-    cause = null;
+    probeBackoff.reset();
+    probeKey = null;
+    lastFailedKey = null;
+    lastFailureCause = null;
   }
 
   /** Records a failed send. A failed probe, or two failed keys in a row, pause the destination. */
   public synchronized void recordFailure(OrderKey key, String why, long now) {
     inFlight--;
-    proven = false;
-    cause = why;
-    if (paused ? key.equals(probe) : lastFailed != null && !lastFailed.equals(key)) {
-      pause(now);
+    lastResultWasConfirm = false;
+    lastFailureCause = why;
+    if (paused ? key.equals(probeKey) : lastFailedKey != null && !lastFailedKey.equals(key)) {
+      pauseWithBackoff(now);
     }
-    lastFailed = key;
+    lastFailedKey = key;
   }
 
   /** Stops counting a message as in flight, if its result says nothing about the destination. */
-  public synchronized void release(OrderKey key, long now) {
+  public synchronized void releaseInFlight(OrderKey key, long now) {
     inFlight--;
-    if (key.equals(probe)) {
-      probe = null;
-      probes.endAt(now);
+    if (key.equals(probeKey)) {
+      probeKey = null;
+      probeBackoff.endWaitAt(now);
     }
   }
 
-  private void pause(long now) {
-    pausedSince = paused ? pausedSince : now - silence(now);
+  private void pauseWithBackoff(long now) {
+    pausedSinceNanos = paused ? pausedSinceNanos : now - nanosWithoutConfirm(now);
     paused = true;
-    probe = null;
-    probes.failed(now);
+    probeKey = null;
+    probeBackoff.recordFailure(now);
   }
 
   /** The back-off in nanoseconds after this many failures. */
-  long backOff(int failures) {
+  long backoffNanos(int failures) {
     return SteadyClock.nanos(retry.delayAfter(failures, random));
   }
 
   /** Whether the destination is paused. Pauses it first if many messages wait without a confirm. */
   synchronized boolean pauseIfStalled(long now) {
-    if (!paused && silence(now) > STALLED_AFTER && (inFlight >= SATURATED || handOvers.isBusy())) {
-      pause(now);
-      probes.endAt(now); // probes at once, since no send has failed
+    if (!paused
+        && nanosWithoutConfirm(now) > STALLED_AFTER_NANOS
+        && (inFlight >= SATURATED_IN_FLIGHT || handOvers.isBusy())) {
+      pauseWithBackoff(now);
+      probeBackoff.endWaitAt(now); // probes at once, since no send has failed
     }
     return paused;
   }
 
   /** How long messages have been in flight without any confirm; 0 if none are in flight. */
-  synchronized long silence(long now) {
-    return inFlight == 0 ? 0 : now - progress;
+  synchronized long nanosWithoutConfirm(long now) {
+    return inFlight == 0 ? 0 : now - lastProgressNanos;
   }
 
   /** Since when and why the destination is paused. */
-  synchronized Stall stall() {
-    return new Stall(this, null, pausedSince, cause);
+  synchronized Stall toStall() {
+    return new Stall(this, null, pausedSinceNanos, lastFailureCause);
   }
 
   /** Ends the back-off, so that the next probe may be sent now. */
   synchronized void retryNow(long now) {
-    probes.endAt(now);
+    probeBackoff.endWaitAt(now);
   }
 
   @Override

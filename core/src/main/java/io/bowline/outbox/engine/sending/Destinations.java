@@ -25,67 +25,67 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Destinations {
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
-  private final AtomicLong lookups = new AtomicLong();
-  private final ToIntFunction<String> lanesOf;
+  private final AtomicLong lookupCounter = new AtomicLong();
+  private final ToIntFunction<String> laneCountLookup;
   private final Retry retry;
   private final RandomGenerator random;
   private final Executor threads;
   private final HandOvers.Batches batches;
-  private final Runnable found;
-  private final LongSupplier nanos;
+  private final Runnable onTopicLookedUp;
+  private final LongSupplier nanoClock;
 
   /**
-   * @param lanesOf asks the broker for the number of lanes of a topic, and may block
+   * @param laneCountLookup asks the broker for the number of lanes of a topic, and may block
    * @param threads for calls that may block
-   * @param found is called after a topic was looked up
+   * @param onTopicLookedUp is called after a topic was looked up
    */
   public Destinations(
-      ToIntFunction<String> lanesOf,
+      ToIntFunction<String> laneCountLookup,
       Retry retry,
       RandomGenerator random,
       Executor threads,
       HandOvers.Batches batches,
-      Runnable found,
-      LongSupplier nanos) {
-    this.lanesOf = lanesOf;
+      Runnable onTopicLookedUp,
+      LongSupplier nanoClock) {
+    this.laneCountLookup = laneCountLookup;
     this.retry = retry;
     this.random = random;
     this.threads = threads;
     this.batches = batches;
-    this.found = found;
-    this.nanos = nanos;
+    this.onTopicLookedUp = onTopicLookedUp;
+    this.nanoClock = nanoClock;
   }
 
   private final class Topic {
-    final Destination unknown;
-    final Destination any;
+    final Destination unknownLane;
+    final Destination anyLane;
     volatile Destination @Nullable [] lanes;
     final AtomicBoolean recounting = new AtomicBoolean();
 
     Topic(String name) {
-      unknown = destination(name, Destination.UNKNOWN_LANE, 0);
-      any = destination(name, Destination.ANY_LANE, 0);
+      unknownLane = newDestination(name, Destination.UNKNOWN_LANE, 0);
+      anyLane = newDestination(name, Destination.ANY_LANE, 0);
     }
   }
 
-  private Destination destination(String topic, int lane, int lanes) {
+  private Destination newDestination(String topic, int lane, int lanes) {
     return new Destination(topic, lane, lanes, retry, random, new HandOvers(threads, batches));
   }
 
   /** Asks the broker for the number of lanes of a topic. May block. */
   private void countLanes(Topic topic) {
-    String name = topic.unknown.topic();
+    String name = topic.unknownLane.topic();
     Destination[] before = topic.lanes;
-    Destination[] lanes = new Destination[Math.max(1, lanesOf.applyAsInt(name))];
+    Destination[] lanes = new Destination[Math.max(1, laneCountLookup.applyAsInt(name))];
     if (before == null || lanes.length > before.length) {
-      Arrays.setAll(lanes, lane -> destination(name, lane, lanes.length));
+      Arrays.setAll(lanes, lane -> newDestination(name, lane, lanes.length));
       topic.lanes = lanes;
     }
   }
 
   /** Looks up a grown topic in the background. After a failure, a later confirm retries. */
   public void recountLanes(String name) {
-    Topic topic = topic(name);
+    Topic topic = getOrCreateTopic(name);
     if (topic.recounting.compareAndSet(false, true)) {
       var unused =
           CompletableFuture.runAsync(() -> countLanes(topic), threads)
@@ -93,21 +93,21 @@ public final class Destinations {
     }
   }
 
-  private Topic topic(String name) {
+  private Topic getOrCreateTopic(String name) {
     Topic known = topics.get(name);
     return known == null ? topics.computeIfAbsent(name, Topic::new) : known;
   }
 
   /** The destination of a row; {@link #beforeLookup} until its topic is looked up. */
   public Destination of(OutboxRow row) {
-    Topic topic = topic(row.message().topic());
+    Topic topic = getOrCreateTopic(row.message().topic());
     Destination[] lanes = topic.lanes;
     if (lanes == null) {
-      return topic.unknown;
+      return topic.unknownLane;
     }
     Optional<String> key = row.message().key();
     if (key.isEmpty()) {
-      return lanes.length == 1 ? lanes[0] : topic.any;
+      return lanes.length == 1 ? lanes[0] : topic.anyLane;
     }
     byte[] binary = row.message().raw().flatMap(RawMessage::key).orElse(null);
     return lanes[
@@ -116,7 +116,7 @@ public final class Destinations {
 
   /** The destination that all rows of a topic have until the topic is looked up. */
   public Destination beforeLookup(OutboxRow row) {
-    return topic(row.message().topic()).unknown;
+    return getOrCreateTopic(row.message().topic()).unknownLane;
   }
 
   /**
@@ -126,10 +126,10 @@ public final class Destinations {
    */
   public void lookUp(Destination unknown, long now, Consumer<Throwable> failed) {
     // Each attempt counts as a key of its own, so that repeated failures pause the destination.
-    OrderKey attempt = new OrderKey(unknown.topic(), null, lookups.incrementAndGet());
-    Topic topic = topic(unknown.topic());
+    OrderKey attempt = new OrderKey(unknown.topic(), null, lookupCounter.incrementAndGet());
+    Topic topic = getOrCreateTopic(unknown.topic());
     synchronized (topic) {
-      if (topic.lanes != null || unknown.handOvers().isBusy() || !unknown.admit(attempt, now)) {
+      if (topic.lanes != null || unknown.handOvers().isBusy() || !unknown.tryAdmit(attempt, now)) {
         return;
       }
       unknown.handOvers().add(() -> lookUpNow(topic, attempt, failed));
@@ -140,20 +140,20 @@ public final class Destinations {
     try {
       countLanes(topic);
     } catch (RuntimeException | Error failure) {
-      topic.unknown.recordFailure(attempt, Stall.causeOf(failure), nanos.getAsLong());
+      topic.unknownLane.recordFailure(attempt, Stall.causeOf(failure), nanoClock.getAsLong());
       failed.accept(failure);
       return;
     }
-    topic.unknown.recordConfirm(nanos.getAsLong());
-    found.run();
+    topic.unknownLane.recordConfirm(nanoClock.getAsLong());
+    onTopicLookedUp.run();
   }
 
   /** Ends the back-offs of all destinations. */
   public void retryNow() {
-    long now = nanos.getAsLong();
+    long now = nanoClock.getAsLong();
     for (Topic topic : topics.values()) {
-      topic.unknown.retryNow(now);
-      topic.any.retryNow(now);
+      topic.unknownLane.retryNow(now);
+      topic.anyLane.retryNow(now);
       Destination[] lanes = topic.lanes;
       for (int lane = 0; lanes != null && lane < lanes.length; lane++) {
         lanes[lane].retryNow(now);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class HandOvers {
-  private static final int LARGEST_BATCH = 256;
+  private static final int MAX_BATCH_SIZE = 256;
 
   private final Executor threads;
   private final Batches batches;
@@ -32,7 +32,7 @@ public final class HandOvers {
 
     void send();
 
-    default void giveBack() {}
+    default void returnUnsent() {}
   }
 
   /** The hand-over of one outbox row, which may be sent in a batch with others. */
@@ -40,7 +40,7 @@ public final class HandOvers {
     OutboxRow row();
 
     /** The row's place in its run; null if it is the only message of its key in flight. */
-    @Nullable RunPlace place();
+    @Nullable RunPlace placeInRun();
 
     /** Handles the result of a row that was sent in a batch, instead of by {@link #send}. */
     void watchResult(Sending sending);
@@ -57,10 +57,10 @@ public final class HandOvers {
     this.batches = batches;
   }
 
-  public void add(HandOver one) {
-    waiting.add(one);
+  public void add(HandOver handOver) {
+    waiting.add(handOver);
     if (markRunningIfIdle()) {
-      threads.execute(this::run);
+      threads.execute(this::sendUntilEmpty);
     }
   }
 
@@ -69,14 +69,14 @@ public final class HandOvers {
     waiting.add(row);
     if (markRunningIfIdle()) {
       boolean mayBlock = firstBatch == threads;
-      firstBatch.execute(mayBlock ? this::run : this::sendFirstBatch);
+      firstBatch.execute(mayBlock ? this::sendUntilEmpty : this::sendFirstBatch);
     }
   }
 
   private void sendFirstBatch() {
     sendBatch();
     if (keepRunningIfWaiting()) {
-      threads.execute(this::run);
+      threads.execute(this::sendUntilEmpty);
     }
   }
 
@@ -93,7 +93,7 @@ public final class HandOvers {
     return running;
   }
 
-  private void run() {
+  private void sendUntilEmpty() {
     while (keepRunningIfWaiting()) {
       for (int left = sendBatch(); left > 0; left--) {
         HandOver one = nextWanted();
@@ -109,7 +109,7 @@ public final class HandOvers {
     List<HandOver> batch = new ArrayList<>();
     for (HandOver one = nextWanted(); one != null; ) {
       batch.add(one);
-      one = batch.size() < LARGEST_BATCH ? nextWanted() : null;
+      one = batch.size() < MAX_BATCH_SIZE ? nextWanted() : null;
     }
     List<OfRow> rows =
         batch.stream().takeWhile(OfRow.class::isInstance).map(OfRow.class::cast).toList();
@@ -126,7 +126,7 @@ public final class HandOvers {
   private @Nullable HandOver nextWanted() {
     HandOver one = waiting.poll();
     while (one != null && !one.isWanted()) {
-      one.giveBack();
+      one.returnUnsent();
       one = waiting.poll();
     }
     return one;
@@ -138,10 +138,10 @@ public final class HandOvers {
   }
 
   /** Gives back the waiting messages that are no longer wanted, without waiting for the thread. */
-  public void withdraw() {
+  public void returnUnwanted() {
     for (HandOver one : List.copyOf(waiting)) {
       if (!one.isWanted() && waiting.remove(one)) {
-        one.giveBack();
+        one.returnUnsent();
       }
     }
   }

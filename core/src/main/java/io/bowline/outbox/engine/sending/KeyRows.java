@@ -11,44 +11,44 @@ final class KeyRows {
   final TreeMap<Long, OutboxRow> waiting = new TreeMap<>();
 
   /** The unconfirmed rows of the run in flight. Failed ones stay until all have their results. */
-  final TreeMap<Long, OutboxRow> run = new TreeMap<>();
+  final TreeMap<Long, OutboxRow> runInFlight = new TreeMap<>();
 
   /** The bytes of the bodies of the waiting rows and the run. */
-  long bytes;
+  long bodyBytes;
 
-  int unanswered;
+  int unansweredCount;
 
   /** The most rows of the next run: 1 after a failure, doubled with each confirmed run. */
-  int longestRun = LaneQueue.LONGEST_RUN;
+  int maxRunLength = LaneQueue.MAX_RUN_LENGTH;
 
   /** Whether a row was refused, so that the key is about to be parked. */
-  boolean stopped;
+  boolean awaitingParking;
 
   /** Whether the run began under an earlier lease, so that another relay may have sent its rows. */
-  boolean orphaned;
+  boolean sentUnderEarlierLease;
 
-  long notBefore;
+  long notBeforeNanos;
   Destination destination;
 
   /** Whether the key's first unconfirmed message was sent, and the time of its first attempt. */
-  boolean tried;
+  boolean firstRowAttempted;
 
-  long since;
+  long firstAttemptNanos;
   boolean overdue;
   boolean stalled;
   int failures;
-  @Nullable String cause;
+  @Nullable String lastFailureCause;
 
   KeyRows(OrderKey key, Destination destination) {
     this.key = key;
     this.destination = destination;
   }
 
-  OutboxRow first() {
-    return (run.isEmpty() ? waiting : run).firstEntry().getValue();
+  OutboxRow firstUnconfirmed() {
+    return (runInFlight.isEmpty() ? waiting : runInFlight).firstEntry().getValue();
   }
 
   int count() {
-    return waiting.size() + run.size();
+    return waiting.size() + runInFlight.size();
   }
 }

@@ -27,42 +27,42 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LaneQueue {
   /** The most keys of a lane in flight, apart from overdue ones: 256. */
-  static final int MAX_IN_FLIGHT = 256;
+  static final int MAX_KEYS_IN_FLIGHT = 256;
 
   /** The most messages of a run: 500. */
-  static final int LONGEST_RUN = 500;
+  static final int MAX_RUN_LENGTH = 500;
 
   /** A key with fewer rows sends them one at a time, since runs may need another connection. */
-  private static final int FEWEST_FOR_RUNS = 3;
+  private static final int MIN_ROWS_FOR_RUN = 3;
 
   /** A run ends once its bodies have 256 KiB. */
   private static final long RUN_BYTES = 256 << 10;
 
   /** From this many rows on, or {@link #RUN_BYTES}, a group of rows can delay other rows. */
-  private static final int MANY = 16;
+  private static final int MIN_ROWS_TO_DELAY_OTHERS = 16;
 
   /** The most keys of a stalled destination whose first message stays in memory as a probe. */
-  private static final int PROBES = 4;
+  private static final int MAX_PROBE_KEYS = 4;
 
   private final Function<OutboxRow, Destination> destinations;
-  private final Map<Long, Place> known = new HashMap<>();
-  private final Map<OrderKey, KeyRows> byKey = new HashMap<>();
+  private final Map<Long, Place> unconfirmedById = new HashMap<>();
+  private final Map<OrderKey, KeyRows> rowsByKey = new HashMap<>();
 
   /** The keys that may send, by their destinations, the next one first. */
-  private final Map<Destination, Deque<KeyRows>> ready = new LinkedHashMap<>();
+  private final Map<Destination, Deque<KeyRows>> readyKeysByDestination = new LinkedHashMap<>();
 
-  private final Set<KeyRows> held = new LinkedHashSet<>();
-  private final ConfirmedRows confirmed = new ConfirmedRows();
-  private final List<Refused> refused = new ArrayList<>();
+  private final Set<KeyRows> keysInBackoff = new LinkedHashSet<>();
+  private final ConfirmedRows confirmedRows = new ConfirmedRows();
+  private final List<Refused> refusedRows = new ArrayList<>();
 
   /** The number of keys with a run in flight. */
-  private int inFlight;
+  private int keysInFlight;
 
   /** The number of keys whose run has long been unanswered; the producer's window limits it. */
-  private int overdue;
+  private int overdueKeys;
 
-  private long bytes;
-  private boolean dropped;
+  private long unconfirmedBytes;
+  private boolean hasDroppedRows;
 
   /**
    * The stalled destinations and keys of a lane.
@@ -81,7 +81,7 @@ public final class LaneQueue {
   /** A message that the broker refused. */
   public record Refused(OutboxRow row, String reason) {}
 
-  private record Place(OutboxRow row, KeyRows ofKey) {}
+  private record Place(OutboxRow row, KeyRows keyRows) {}
 
   public LaneQueue(Function<OutboxRow, Destination> destinations) {
     this.destinations = destinations;
@@ -95,7 +95,7 @@ public final class LaneQueue {
     Set<OrderKey> deferred = new HashSet<>();
     for (OutboxRow row : rows) {
       OrderKey key = OrderKey.of(row);
-      String messageId = messageAt(row.id());
+      String messageId = messageIdAt(row.id());
       if (messageId != null && !messageId.equals(Rows.messageId(row))) {
         deferred.add(key);
       }
@@ -103,46 +103,48 @@ public final class LaneQueue {
         continue;
       }
       KeyRows ofKey =
-          byKey.computeIfAbsent(key, first -> new KeyRows(key, destinations.apply(row)));
-      if (ofKey.stopped) {
+          rowsByKey.computeIfAbsent(key, first -> new KeyRows(key, destinations.apply(row)));
+      if (ofKey.awaitingParking) {
         continue; // the key is about to be parked
       }
-      known.put(row.id(), new Place(row, ofKey));
-      bytes += Rows.size(row);
-      ofKey.bytes += Rows.size(row);
+      unconfirmedById.put(row.id(), new Place(row, ofKey));
+      unconfirmedBytes += Rows.bodyBytes(row);
+      ofKey.bodyBytes += Rows.bodyBytes(row);
       ofKey.waiting.put(row.id(), row);
-      if (ofKey.run.isEmpty() && ofKey.waiting.size() == 1) {
+      if (ofKey.runInFlight.isEmpty() && ofKey.waiting.size() == 1) {
         markReady(ofKey);
       }
     }
   }
 
   private void markReady(KeyRows ofKey) {
-    ready.computeIfAbsent(ofKey.destination, first -> new ArrayDeque<>(2)).add(ofKey);
+    readyKeysByDestination
+        .computeIfAbsent(ofKey.destination, first -> new ArrayDeque<>(2))
+        .add(ofKey);
   }
 
   /** Whether rows of this number or size can delay the other rows of their lane. */
-  public static boolean areMany(int rows, long bytes) {
-    return rows >= MANY || bytes >= RUN_BYTES;
+  public static boolean canDelayOthers(int rows, long bytes) {
+    return rows >= MIN_ROWS_TO_DELAY_OTHERS || bytes >= RUN_BYTES;
   }
 
   /** The message ids of all unconfirmed and all confirmed but undeleted rows, by row id. */
   public Map<Long, String> messageIds() {
-    Map<Long, String> all = confirmed.messageIds();
-    known.forEach((id, place) -> all.put(id, Rows.messageId(place.row)));
+    Map<Long, String> all = confirmedRows.messageIds();
+    unconfirmedById.forEach((id, place) -> all.put(id, Rows.messageId(place.row)));
     return all;
   }
 
   /** Whether the store has assigned the id of a known row again, as after a restore. */
   public boolean containsAnotherUnderIdOf(OutboxRow row) {
-    String messageId = messageAt(row.id());
+    String messageId = messageIdAt(row.id());
     return messageId != null && !messageId.equals(Rows.messageId(row));
   }
 
   /** The destinations whose topics have to be looked up. */
   public List<Destination> unknownDestinations() {
     List<Destination> unknown = List.of();
-    for (Destination destination : ready.keySet()) {
+    for (Destination destination : readyKeysByDestination.keySet()) {
       if (!destination.isLookedUp()) {
         unknown = unknown.isEmpty() ? new ArrayList<>() : unknown;
         unknown.add(destination);
@@ -154,23 +156,23 @@ public final class LaneQueue {
   /** Assigns the keys of topics that were looked up to their destinations. */
   public void assignDestinations() {
     for (Destination unknown : unknownDestinations()) {
-      for (KeyRows ofKey : Objects.requireNonNull(ready.remove(unknown))) {
-        ofKey.destination = destinations.apply(ofKey.first());
+      for (KeyRows ofKey : Objects.requireNonNull(readyKeysByDestination.remove(unknown))) {
+        ofKey.destination = destinations.apply(ofKey.firstUnconfirmed());
         markReady(ofKey);
       }
     }
   }
 
   /** The id of the message that is known under the id of a row. */
-  private @Nullable String messageAt(long id) {
-    Place place = known.get(id);
-    return place == null ? confirmed.messageAt(id) : Rows.messageId(place.row);
+  private @Nullable String messageIdAt(long id) {
+    Place place = unconfirmedById.get(id);
+    return place == null ? confirmedRows.messageIdAt(id) : Rows.messageId(place.row);
   }
 
   /** Takes the next run to send, or none, and counts it as in flight, also at its destination. */
   public List<OutboxRow> takeRun(long now) {
-    held.removeIf(ofKey -> markReadyIfDue(ofKey, now));
-    KeyRows ofKey = inFlight - overdue < MAX_IN_FLIGHT ? admitNextKey(now) : null;
+    keysInBackoff.removeIf(ofKey -> markReadyIfDue(ofKey, now));
+    KeyRows ofKey = keysInFlight - overdueKeys < MAX_KEYS_IN_FLIGHT ? admitNextKey(now) : null;
     if (ofKey == null) {
       return List.of();
     }
@@ -178,15 +180,15 @@ public final class LaneQueue {
     long size = 0;
     do {
       last = ofKey.waiting.pollFirstEntry().getValue();
-      ofKey.run.put(last.id(), last);
-      size += Rows.size(last);
+      ofKey.runInFlight.put(last.id(), last);
+      size += Rows.bodyBytes(last);
     } while (size < RUN_BYTES && tryExtendRun(ofKey, last));
-    ofKey.unanswered = ofKey.run.size();
-    ofKey.notBefore = now;
-    ofKey.since = ofKey.tried ? ofKey.since : now;
-    ofKey.tried = true;
-    inFlight++;
-    return List.copyOf(ofKey.run.values());
+    ofKey.unansweredCount = ofKey.runInFlight.size();
+    ofKey.notBeforeNanos = now;
+    ofKey.firstAttemptNanos = ofKey.firstRowAttempted ? ofKey.firstAttemptNanos : now;
+    ofKey.firstRowAttempted = true;
+    keysInFlight++;
+    return List.copyOf(ofKey.runInFlight.values());
   }
 
   /**
@@ -195,11 +197,11 @@ public final class LaneQueue {
    */
   private static boolean tryExtendRun(KeyRows ofKey, OutboxRow last) {
     return !ofKey.waiting.isEmpty()
-        && ofKey.count() >= FEWEST_FOR_RUNS
-        && ofKey.run.size() < ofKey.longestRun
+        && ofKey.count() >= MIN_ROWS_FOR_RUN
+        && ofKey.runInFlight.size() < ofKey.maxRunLength
         && !last.again()
         && !ofKey.waiting.firstEntry().getValue().again()
-        && ofKey.destination.admitAfter(Rows.sizeWithHeaders(last));
+        && ofKey.destination.tryAdmitToRun(Rows.sizeWithHeaders(last));
   }
 
   private @Nullable KeyRows admitNextKey(long now) {
@@ -207,18 +209,18 @@ public final class LaneQueue {
     if (next == null) {
       return null;
     }
-    Deque<KeyRows> keys = Objects.requireNonNull(ready.remove(next));
+    Deque<KeyRows> keys = Objects.requireNonNull(readyKeysByDestination.remove(next));
     KeyRows ofKey = keys.remove();
     if (!keys.isEmpty()) {
-      ready.put(next, keys);
+      readyKeysByDestination.put(next, keys);
     }
     return ofKey;
   }
 
   private @Nullable Destination admitAtDestination(long now) {
-    for (Map.Entry<Destination, Deque<KeyRows>> next : ready.entrySet()) {
+    for (Map.Entry<Destination, Deque<KeyRows>> next : readyKeysByDestination.entrySet()) {
       Destination destination = next.getKey();
-      if (destination.isLookedUp() && destination.admit(next.getValue().element().key, now)) {
+      if (destination.isLookedUp() && destination.tryAdmit(next.getValue().element().key, now)) {
         return destination;
       }
     }
@@ -226,12 +228,12 @@ public final class LaneQueue {
   }
 
   /** The destination of a message in flight. */
-  public Destination destination(long id) {
-    return Objects.requireNonNull(known.get(id)).ofKey.destination;
+  public Destination destinationOfRow(long id) {
+    return Objects.requireNonNull(unconfirmedById.get(id)).keyRows.destination;
   }
 
   private boolean markReadyIfDue(KeyRows ofKey, long now) {
-    boolean due = now - ofKey.notBefore >= 0;
+    boolean due = now - ofKey.notBeforeNanos >= 0;
     if (due) {
       markReady(ofKey);
     }
@@ -242,21 +244,21 @@ public final class LaneQueue {
   public void recordConfirm(long id) {
     Place place = countResult(id);
     if (place != null) {
-      place.ofKey.run.remove(id);
-      forget(place);
-      confirmed.add(id, Rows.messageId(place.row));
-      endRunIfAnswered(place.ofKey);
+      place.keyRows.runInFlight.remove(id);
+      forgetRow(place);
+      confirmedRows.add(id, Rows.messageId(place.row));
+      endRunIfAnswered(place.keyRows);
     }
   }
 
   /** Records a failed send, which is retried after the back-off of its key. */
   public void recordFailure(long id, String cause, long now) {
-    Place place = known.get(id);
+    Place place = unconfirmedById.get(id);
     if (place != null) {
-      KeyRows ofKey = place.ofKey;
-      ofKey.cause = cause;
+      KeyRows ofKey = place.keyRows;
+      ofKey.lastFailureCause = cause;
       ofKey.failures = Math.min(ofKey.failures, Integer.MAX_VALUE - 1) + 1;
-      recordFailure(id, now + ofKey.destination.backOff(ofKey.failures));
+      recordFailure(id, now + ofKey.destination.backoffNanos(ofKey.failures));
     }
   }
 
@@ -264,32 +266,34 @@ public final class LaneQueue {
   public void recordFailure(long id, long notBefore) {
     Place place = countResult(id);
     if (place != null) {
-      KeyRows ofKey = place.ofKey;
-      ofKey.run.put(id, place.row);
-      ofKey.notBefore = notBefore - ofKey.notBefore > 0 ? notBefore : ofKey.notBefore;
+      KeyRows ofKey = place.keyRows;
+      ofKey.runInFlight.put(id, place.row);
+      ofKey.notBeforeNanos =
+          notBefore - ofKey.notBeforeNanos > 0 ? notBefore : ofKey.notBeforeNanos;
       endRunIfAnswered(ofKey);
     }
   }
 
   /** Marks a row whose key number was already used as sent before, and retries it at once. */
   public void recordNumberUsed(long id, long now) {
-    known.computeIfPresent(id, (same, place) -> new Place(Rows.sentBefore(place.row), place.ofKey));
+    unconfirmedById.computeIfPresent(
+        id, (same, place) -> new Place(Rows.asSentBefore(place.row), place.keyRows));
     recordFailure(id, now);
   }
 
   /** Ends the back-offs of all keys. */
   public void retryNow() {
-    held.forEach(this::markReady);
-    held.clear();
+    keysInBackoff.forEach(this::markReady);
+    keysInBackoff.clear();
   }
 
   /** Records that the broker refused a message that was sent alone, and stops its key. */
   public void recordRefusal(long id, String reason) {
     Place place = countResult(id);
     if (place != null) {
-      place.ofKey.run.clear();
-      place.ofKey.stopped = true;
-      refused.add(new Refused(place.row, reason));
+      place.keyRows.runInFlight.clear();
+      place.keyRows.awaitingParking = true;
+      refusedRows.add(new Refused(place.row, reason));
     }
   }
 
@@ -297,58 +301,60 @@ public final class LaneQueue {
    * Counts the result of a message; with the last one of its run, the key is no longer in flight.
    */
   private @Nullable Place countResult(long id) {
-    Place place = known.get(id);
-    if (place == null || !place.ofKey.run.containsKey(id)) {
+    Place place = unconfirmedById.get(id);
+    if (place == null || !place.keyRows.runInFlight.containsKey(id)) {
       return null;
     }
-    if (--place.ofKey.unanswered == 0) {
-      overdue -= place.ofKey.overdue ? 1 : 0;
-      place.ofKey.overdue = false;
-      inFlight--;
+    if (--place.keyRows.unansweredCount == 0) {
+      overdueKeys -= place.keyRows.overdue ? 1 : 0;
+      place.keyRows.overdue = false;
+      keysInFlight--;
     }
     return place;
   }
 
   private void endRunIfAnswered(KeyRows ofKey) {
-    if (ofKey.run.isEmpty()) {
-      ofKey.orphaned = false;
-      ofKey.longestRun = Math.min(LONGEST_RUN, 2 * ofKey.longestRun);
-      sendNext(ofKey);
-    } else if (ofKey.unanswered == 0) {
-      ofKey.longestRun = 1;
-      ofKey.waiting.putAll(ofKey.run);
-      ofKey.run.clear();
-      if (ofKey.orphaned) { // only the store knows whether the key's rows still have to be sent
-        ofKey.waiting.values().forEach(this::evict);
-        byKey.remove(ofKey.key);
-        dropped = true;
+    if (ofKey.runInFlight.isEmpty()) {
+      ofKey.sentUnderEarlierLease = false;
+      ofKey.maxRunLength = Math.min(MAX_RUN_LENGTH, 2 * ofKey.maxRunLength);
+      advanceKey(ofKey);
+    } else if (ofKey.unansweredCount == 0) {
+      ofKey.maxRunLength = 1;
+      ofKey.waiting.putAll(ofKey.runInFlight);
+      ofKey.runInFlight.clear();
+      if (ofKey
+          .sentUnderEarlierLease) { // only the store knows whether the key's rows still have to be
+        // sent
+        ofKey.waiting.values().forEach(this::evictRow);
+        rowsByKey.remove(ofKey.key);
+        hasDroppedRows = true;
       } else {
-        held.add(ofKey);
+        keysInBackoff.add(ofKey);
       }
     }
   }
 
   /** Whether the queue has dropped rows since the last call; they have to be read again. */
-  public boolean takeDropped() {
-    boolean any = dropped;
-    dropped = false;
+  public boolean getAndResetDropped() {
+    boolean any = hasDroppedRows;
+    hasDroppedRows = false;
     return any;
   }
 
-  private void forget(Place place) {
-    known.remove(place.row.id());
-    bytes -= Rows.size(place.row);
-    place.ofKey.bytes -= Rows.size(place.row);
+  private void forgetRow(Place place) {
+    unconfirmedById.remove(place.row.id());
+    unconfirmedBytes -= Rows.bodyBytes(place.row);
+    place.keyRows.bodyBytes -= Rows.bodyBytes(place.row);
   }
 
-  private void sendNext(KeyRows ofKey) {
+  private void advanceKey(KeyRows ofKey) {
     if (ofKey.waiting.isEmpty()) {
-      byKey.remove(ofKey.key);
+      rowsByKey.remove(ofKey.key);
     } else {
-      ofKey.tried = false;
+      ofKey.firstRowAttempted = false;
       ofKey.stalled = false;
       ofKey.failures = 0;
-      ofKey.cause = null;
+      ofKey.lastFailureCause = null;
       markReady(ofKey);
     }
   }
@@ -359,24 +365,28 @@ public final class LaneQueue {
     Map<RowGroup, Stall> groups = new HashMap<>();
     int rows = 0;
     long size = 0;
-    for (KeyRows ofKey : byKey.values()) {
-      if (ofKey.stopped) {
+    for (KeyRows ofKey : rowsByKey.values()) {
+      if (ofKey.awaitingParking) {
         continue;
       }
       Destination destination = ofKey.destination;
       boolean whole = paused.computeIfAbsent(destination, one -> one.pauseIfStalled(now));
       if (whole) {
-        groups.computeIfAbsent(destination, first -> destination.stall());
+        groups.computeIfAbsent(destination, first -> destination.toStall());
       }
       markIfStalled(ofKey, whole, now);
       if (ofKey.stalled) {
         groups.put(
             ofKey.key,
-            new Stall(destination, Rows.messageId(ofKey.first()), ofKey.since, ofKey.cause));
+            new Stall(
+                destination,
+                Rows.messageId(ofKey.firstUnconfirmed()),
+                ofKey.firstAttemptNanos,
+                ofKey.lastFailureCause));
       }
       if (whole || ofKey.stalled) {
         rows += ofKey.count();
-        size += ofKey.bytes;
+        size += ofKey.bodyBytes;
       }
     }
     return new Stalls(groups, rows, size);
@@ -384,25 +394,26 @@ public final class LaneQueue {
 
   /** Marks a key as overdue or stalled. A wait for room in the producer does not stall a key. */
   private void markIfStalled(KeyRows ofKey, boolean paused, long now) {
-    if (!ofKey.tried || now - ofKey.since <= Destination.STALLED_AFTER) {
+    if (!ofKey.firstRowAttempted
+        || now - ofKey.firstAttemptNanos <= Destination.STALLED_AFTER_NANOS) {
       return;
     }
     boolean unanswered =
-        !ofKey.run.isEmpty() && (paused || !ofKey.destination.handOvers().isBusy());
+        !ofKey.runInFlight.isEmpty() && (paused || !ofKey.destination.handOvers().isBusy());
     if (unanswered && !ofKey.overdue) {
       ofKey.overdue = true;
-      overdue++;
+      overdueKeys++;
     }
-    ofKey.stalled |= !paused && (unanswered || ofKey.cause != null);
+    ofKey.stalled |= !paused && (unanswered || ofKey.lastFailureCause != null);
   }
 
   /** The keys with so many rows in memory that they need no more for now. */
   public Busy findBusyKeys() {
     Set<SequenceKey> busy = new LinkedHashSet<>();
     int others = size();
-    for (KeyRows ofKey : byKey.values()) {
+    for (KeyRows ofKey : rowsByKey.values()) {
       String key = ofKey.key.key();
-      if (key != null && ofKey.count() > 1 && areMany(ofKey.count(), ofKey.bytes)) {
+      if (key != null && ofKey.count() > 1 && canDelayOthers(ofKey.count(), ofKey.bodyBytes)) {
         busy.add(new SequenceKey(ofKey.key.topic(), key));
         others -= ofKey.count();
       }
@@ -410,9 +421,9 @@ public final class LaneQueue {
     return new Busy(busy, others);
   }
 
-  /** Whether a key in flight has had no confirm for {@link Destination#STALLED_AFTER}. */
+  /** Whether a key in flight has had no confirm for {@link Destination#STALLED_AFTER_NANOS}. */
   public boolean hasOverdue() {
-    return overdue > 0;
+    return overdueKeys > 0;
   }
 
   /**
@@ -421,74 +432,77 @@ public final class LaneQueue {
    *
    * @param evicted receives the group and the id of each evicted row
    */
-  public Kept evict(Set<RowGroup> groups, ObjLongConsumer<RowGroup> evicted) {
+  public Kept evictGroups(Set<RowGroup> groups, ObjLongConsumer<RowGroup> evicted) {
     Map<Destination, Kept> probes = new HashMap<>();
     int rows = 0;
     long size = 0;
-    for (KeyRows ofKey : List.copyOf(byKey.values())) {
+    for (KeyRows ofKey : List.copyOf(rowsByKey.values())) {
       boolean whole = groups.contains(ofKey.destination);
-      if (ofKey.stopped || !(whole || groups.contains(ofKey.key))) {
+      if (ofKey.awaitingParking || !(whole || groups.contains(ofKey.key))) {
         continue;
       }
-      boolean keepsFirst = ofKey.run.isEmpty() && (!whole || claimProbe(ofKey, probes));
+      boolean keepsFirst = ofKey.runInFlight.isEmpty() && (!whole || claimProbe(ofKey, probes));
       while (ofKey.waiting.size() > (keepsFirst ? 1 : 0)) {
         OutboxRow row = ofKey.waiting.pollLastEntry().getValue();
-        evict(row);
+        evictRow(row);
         evicted.accept(whole ? ofKey.destination : ofKey.key, row.id());
       }
       if (ofKey.count() == 0) {
-        byKey.remove(ofKey.key);
+        rowsByKey.remove(ofKey.key);
       }
       rows += ofKey.count();
-      size += ofKey.bytes;
+      size += ofKey.bodyBytes;
     }
-    held.removeIf(ofKey -> ofKey.waiting.isEmpty());
-    ready.values().forEach(keys -> keys.removeIf(ofKey -> ofKey.waiting.isEmpty()));
-    ready.values().removeIf(Deque::isEmpty);
+    keysInBackoff.removeIf(ofKey -> ofKey.waiting.isEmpty());
+    readyKeysByDestination
+        .values()
+        .forEach(keys -> keys.removeIf(ofKey -> ofKey.waiting.isEmpty()));
+    readyKeysByDestination.values().removeIf(Deque::isEmpty);
     return new Kept(rows, size);
   }
 
   private static boolean claimProbe(KeyRows ofKey, Map<Destination, Kept> probes) {
     Kept before = probes.getOrDefault(ofKey.destination, new Kept(0, 0));
-    boolean kept = before.rows < PROBES && !areMany(before.rows, before.bytes);
+    boolean kept = before.rows < MAX_PROBE_KEYS && !canDelayOthers(before.rows, before.bytes);
     if (kept) {
       probes.put(
-          ofKey.destination, new Kept(before.rows + 1, before.bytes + Rows.size(ofKey.first())));
+          ofKey.destination,
+          new Kept(before.rows + 1, before.bytes + Rows.bodyBytes(ofKey.firstUnconfirmed())));
     }
     return kept;
   }
 
-  private void evict(OutboxRow row) {
-    forget(Objects.requireNonNull(known.get(row.id())));
+  private void evictRow(OutboxRow row) {
+    forgetRow(Objects.requireNonNull(unconfirmedById.get(row.id())));
   }
 
-  public ConfirmedRows confirmed() {
-    return confirmed;
+  public ConfirmedRows confirmedRows() {
+    return confirmedRows;
   }
 
   /** The refused messages, whose keys have to be parked. */
-  public List<Refused> refused() {
-    return List.copyOf(refused);
+  public List<Refused> refusedRows() {
+    return List.copyOf(refusedRows);
   }
 
   /** Removes a parked message and the other rows of its key from the queue. */
   public void removeParked(Refused one) {
-    refused.remove(one);
-    Place place = known.get(one.row.id());
+    refusedRows.remove(one);
+    Place place = unconfirmedById.get(one.row.id());
     if (place != null) {
-      drop(place.ofKey);
-      forget(place);
+      dropKey(place.keyRows);
+      forgetRow(place);
     }
   }
 
-  private void drop(KeyRows ofKey) {
+  private void dropKey(KeyRows ofKey) {
     for (OutboxRow row : ofKey.waiting.values()) {
-      forget(new Place(row, ofKey));
+      forgetRow(new Place(row, ofKey));
     }
-    byKey.remove(ofKey.key);
-    ready.computeIfPresent(
+    rowsByKey.remove(ofKey.key);
+    readyKeysByDestination.computeIfPresent(
         ofKey.destination, (same, keys) -> keys.remove(ofKey) && keys.isEmpty() ? null : keys);
-    held.remove(ofKey);
+    keysInBackoff.remove(ofKey);
   }
 
   /**
@@ -496,30 +510,31 @@ public final class LaneQueue {
    * confirmed are kept, so that they are not sent twice if the relay leases the lane again.
    */
   public void dropWaiting() {
-    for (KeyRows ofKey : List.copyOf(byKey.values())) {
-      drop(ofKey);
+    for (KeyRows ofKey : List.copyOf(rowsByKey.values())) {
+      dropKey(ofKey);
       ofKey.waiting.clear();
-      if (!ofKey.run.isEmpty()) {
-        ofKey.orphaned = true;
-        byKey.put(ofKey.key, ofKey);
+      if (!ofKey.runInFlight.isEmpty()) {
+        ofKey.sentUnderEarlierLease = true;
+        rowsByKey.put(ofKey.key, ofKey);
       }
     }
-    refused.forEach(one -> known.remove(one.row.id()));
-    refused.clear();
-    bytes = known.values().stream().mapToLong(place -> Rows.size(place.row)).sum();
+    refusedRows.forEach(one -> unconfirmedById.remove(one.row.id()));
+    refusedRows.clear();
+    unconfirmedBytes =
+        unconfirmedById.values().stream().mapToLong(place -> Rows.bodyBytes(place.row)).sum();
   }
 
   /** The number of unconfirmed messages. */
   public int size() {
-    return known.size();
+    return unconfirmedById.size();
   }
 
   /** The bytes of the bodies of unconfirmed messages. */
-  public long bytes() {
-    return bytes;
+  public long unconfirmedBytes() {
+    return unconfirmedBytes;
   }
 
-  public int inFlight() {
-    return inFlight;
+  public int keysInFlight() {
+    return keysInFlight;
   }
 }

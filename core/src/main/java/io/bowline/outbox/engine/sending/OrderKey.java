@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * a group of its own.
  *
  * @param key null for a row without a key
- * @param row the id of a row without a key; otherwise 0
+ * @param keylessRowId the id of a row without a key; otherwise 0
  */
-public record OrderKey(String topic, @Nullable String key, long row) implements RowGroup {
+public record OrderKey(String topic, @Nullable String key, long keylessRowId) implements RowGroup {
   public static OrderKey of(OutboxRow row) {
     String key = row.message().key().orElse(null);
     return new OrderKey(row.message().topic(), key, key == null ? row.id() : 0);

@@ -28,22 +28,22 @@ final class RelayObservations {
   private final Telemetry telemetry;
 
   RelayObservations(Telemetry telemetry) {
-    this.registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
+    this.registry = telemetry.observations().orElse(Watched.FALLBACK_REGISTRY);
     this.telemetry = telemetry;
   }
 
   /** Passes a message to the producer, within an observation if there is a registry. */
-  <T> T around(Message message, Supplier<T> send) {
+  <T> T observeSend(Message message, Supplier<T> send) {
     ObservationTimers timers = telemetry.timers();
     if (timers != null) {
       return runTimed(timers, message.topic(), send, sent -> 1);
     }
     ObservationRegistry to = registry;
-    Watched watched = to == null ? null : Watched.start(() -> observation(to, message));
+    Watched watched = to == null ? null : Watched.start(() -> newObservation(to, message));
     if (watched == null) {
       return send.get();
     }
-    Watched.Scope scope = watched.open();
+    Watched.Scope scope = watched.openScope();
     try {
       return send.get();
     } finally {
@@ -53,7 +53,7 @@ final class RelayObservations {
   }
 
   /** Passes messages of one topic to the producer's batch path, with timers but without traces. */
-  <T> List<T> aroundBatch(List<Numbered> messages, Supplier<List<T>> send) {
+  <T> List<T> observeBatch(List<Numbered> messages, Supplier<List<T>> send) {
     ObservationTimers timers = telemetry.timers();
     return timers == null || messages.isEmpty()
         ? send.get()
@@ -62,7 +62,7 @@ final class RelayObservations {
 
   private static <T> T runTimed(
       ObservationTimers timers, String topic, Supplier<T> send, ToIntFunction<T> count) {
-    ObservationTimers.Sample sample = timers.named(NAME).start(topic);
+    ObservationTimers.Sample sample = timers.forName(NAME).start(topic);
     int passed = 1;
     try {
       T result = send.get();
@@ -70,12 +70,12 @@ final class RelayObservations {
       return result;
     } finally {
       if (sample != null) {
-        sample.stopAs(passed);
+        sample.stopAsBatch(passed);
       }
     }
   }
 
-  private static Observation observation(ObservationRegistry registry, Message message) {
+  private static Observation newObservation(ObservationRegistry registry, Message message) {
     ReceiverContext<Map<String, String>> context = new ReceiverContext<>(Map::get, Kind.CONSUMER);
     context.setCarrier(message.headers());
     return Observation.createNotStarted(NAME, () -> context, registry)

@@ -30,7 +30,7 @@ public final class RouteProbes {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** The prefix of the reason of a key without a route. It is stored, so it must not change. */
-  private static final String NO_ROUTE = "No route ";
+  private static final String NO_ROUTE_PREFIX = "No route ";
 
   /** The most routes that one round probes: those that were refused longest ago. */
   private static final int ROUTES_PER_ROUND = 100;
@@ -42,41 +42,41 @@ public final class RouteProbes {
   private static final int KEYS_PER_QUERY = 1_000;
 
   private final OutboxStore store;
-  private final BooleanSupplier active;
+  private final BooleanSupplier mayContinue;
 
   /** For each reason, when the key that served as its last probe had been parked. */
-  private final Map<String, Instant> probed = new BoundedMap<>(ROUTES_REMEMBERED);
+  private final Map<String, Instant> probeParkedAtByReason = new BoundedMap<>(ROUTES_REMEMBERED);
 
   /**
-   * @param active a round ends early once this is false
+   * @param mayContinue a round ends early once this is false
    */
-  public RouteProbes(OutboxStore store, BooleanSupplier active) {
+  public RouteProbes(OutboxStore store, BooleanSupplier mayContinue) {
     this.store = store;
-    this.active = active;
+    this.mayContinue = mayContinue;
   }
 
   /**
    * The reason for an unroutable message. The hash keeps routes apart in a store that shortens
    * reasons or ignores their case.
    */
-  static String reason(Message message) {
+  static String noRouteReason(Message message) {
     String tag = message.tag().orElse("");
-    return NO_ROUTE
+    return NO_ROUTE_PREFIX
         + "%08x: no queue of topic %s is bound for %s. The key resumes by itself once one is"
             .formatted(
                 Objects.hash(message.topic(), tag),
                 message.topic(),
                 tag.isEmpty()
                     ? "messages without a tag"
-                    : "the tag '" + UserText.escaped(tag) + "'");
+                    : "the tag '" + UserText.escape(tag) + "'");
   }
 
   /** Probes missing routes, and resumes the keys of those whose last probe was not refused. */
   public void probeRoutes() {
-    for (Parked newest : store.parkedFor(NO_ROUTE, 1, ROUTES_PER_ROUND)) {
-      Instant probe = probed.put(newest.reason(), newest.since());
+    for (Parked newest : store.parkedFor(NO_ROUTE_PREFIX, 1, ROUTES_PER_ROUND)) {
+      Instant probe = probeParkedAtByReason.put(newest.reason(), newest.since());
       if (probe == null || newest.since().isAfter(probe)) {
-        unpark(newest);
+        unparkIfUnchanged(newest);
       } else {
         unparkKeys(newest.reason(), probe);
       }
@@ -96,14 +96,14 @@ public final class RouteProbes {
       }
       progress = false;
       for (Parked key : keys) {
-        progress |= unpark(key);
+        progress |= unparkIfUnchanged(key);
       }
     }
   }
 
   /** Unparks a key, unless it has changed since it was listed, as when an operator parked it. */
-  private boolean unpark(Parked key) {
-    return active.getAsBoolean()
+  private boolean unparkIfUnchanged(Parked key) {
+    return mayContinue.getAsBoolean()
         && store.findParked(key.token()).equals(Optional.of(key))
         && store.unpark(key.token());
   }

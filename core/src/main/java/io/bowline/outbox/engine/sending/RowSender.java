@@ -26,7 +26,7 @@ public final class RowSender {
   private final RelayObservations observations;
   private final ConfirmedNumbers confirmedNumbers;
   private final String source;
-  private final boolean numbered;
+  private final boolean hasKeySequences;
   private final boolean keepsSent;
 
   public RowSender(
@@ -38,19 +38,19 @@ public final class RowSender {
     this.observations = new RelayObservations(builder.telemetry());
     this.confirmedNumbers = confirmedNumbers;
     this.source = builder.source();
-    this.numbered = store.numbered();
+    this.hasKeySequences = store.numbered();
     this.keepsSent = store.keepsSent();
   }
 
   /** Sends a message, and waits while the producer's window is full. Never throws. */
   public Sending send(OutboxRow row, @Nullable RunPlace place) {
     try {
-      return observations.around(
+      return observations.observeSend(
           row.message(),
           () ->
               lacksNumber(row)
                   ? Sending.failed(new NoNumber())
-                  : Sending.of(producer.send(numbered(row, place))));
+                  : Sending.of(producer.send(toNumberedMessage(row, place))));
     } catch (RuntimeException | Error failure) {
       return Sending.failed(failure);
     }
@@ -61,10 +61,10 @@ public final class RowSender {
     List<Numbered> messages =
         rows.stream()
             .takeWhile(one -> !lacksNumber(one.row()))
-            .map(one -> numbered(one.row(), one.place()))
+            .map(one -> toNumberedMessage(one.row(), one.placeInRun()))
             .toList();
     try {
-      return observations.aroundBatch(messages, () -> producer.sendNow(messages)).stream()
+      return observations.observeBatch(messages, () -> producer.sendNow(messages)).stream()
           .map(Sending::of)
           .toList();
     } catch (RuntimeException | Error failure) {
@@ -73,14 +73,14 @@ public final class RowSender {
   }
 
   private boolean needsNumber(OutboxRow row) {
-    return numbered && row.message().key().isPresent();
+    return hasKeySequences && row.message().key().isPresent();
   }
 
   private boolean lacksNumber(OutboxRow row) {
     return needsNumber(row) && row.number() == 0;
   }
 
-  private Numbered numbered(OutboxRow row, @Nullable RunPlace place) {
+  private Numbered toNumberedMessage(OutboxRow row, @Nullable RunPlace place) {
     return needsNumber(row)
         ? new Numbered(row.message(), row.number(), row.again(), place)
         : new Numbered(row.message(), 0, false, place);
@@ -100,16 +100,16 @@ public final class RowSender {
   }
 
   public boolean sendsRuns() {
-    return producer.sendsRuns();
+    return producer.canPipelineRuns();
   }
 
   /** Notes the lane number of a confirmed message, if the store keeps the message. */
   public void recordLaneNumber(OutboxRow row, Sending sending) {
-    SendFuture sent = sending.ofProducer();
+    SendFuture sent = sending.producerFuture();
     if (keepsSent && sent != null) {
       LaneNumber number = sent.laneNumber();
       confirmedNumbers.add(
-          producer.chain(row.message().topic(), number.lane()),
+          producer.sentChainOf(row.message().topic(), number.lane()),
           number.sequence(),
           Rows.messageId(row));
     }
@@ -119,9 +119,9 @@ public final class RowSender {
    * The reason for parking a refused message. Names the producer, since services may share an
    * outbox.
    */
-  public String reason(OutboxRow row, Throwable refusal) {
+  public String parkingReason(OutboxRow row, Throwable refusal) {
     if (refusal.getCause() instanceof TransportException broker && broker.isUnroutable()) {
-      return RouteProbes.reason(row.message());
+      return RouteProbes.noRouteReason(row.message());
     }
     return "Refused to producer " + source + ": " + refusal.getMessage();
   }

@@ -11,7 +11,7 @@ public final class Rows {
   private Rows() {}
 
   /** A copy of a row that is marked as sent before under its key number. */
-  static OutboxRow sentBefore(OutboxRow row) {
+  static OutboxRow asSentBefore(OutboxRow row) {
     return new OutboxRow(row.id(), row.number(), row.message(), true);
   }
 
@@ -20,21 +20,21 @@ public final class Rows {
   }
 
   /** The size in bytes of the message's body. */
-  public static int size(OutboxRow row) {
+  public static int bodyBytes(OutboxRow row) {
     return row.message().body().length;
   }
 
-  public static long size(Collection<OutboxRow> rows) {
+  public static long bodyBytes(Collection<OutboxRow> rows) {
     long bytes = 0;
     for (OutboxRow row : rows) {
-      bytes += size(row);
+      bytes += bodyBytes(row);
     }
     return bytes;
   }
 
   /** The approximate size of body, key and headers, which a broker compares with its limit. */
   public static long sizeWithHeaders(OutboxRow row) {
-    long size = (long) size(row) + row.message().key().orElse("").length();
+    long size = (long) bodyBytes(row) + row.message().key().orElse("").length();
     for (Map.Entry<String, String> header : row.message().headers().entrySet()) {
       size += header.getKey().length() + header.getValue().length();
     }

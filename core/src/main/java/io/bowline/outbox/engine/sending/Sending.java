@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A message that was passed to the producer.
  *
- * @param ofProducer the producer's future; null if the message did not reach the producer
+ * @param producerFuture the producer's future; null if the message did not reach the producer
  * @param numberChecked whether the producer compared the message's key number with the last one of
  *     its key
  */
 public record Sending(
-    CompletableFuture<Receipt> result, @Nullable SendFuture ofProducer, boolean numberChecked) {
+    CompletableFuture<Receipt> result, @Nullable SendFuture producerFuture, boolean numberChecked) {
   static Sending of(Started started) {
     return new Sending(started.result(), started.result(), started.numberChecked());
   }

@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
  * A destination or key of a lane whose messages are not being confirmed.
  *
  * @param messageId the message for which its key waits; null if the whole destination is stalled
- * @param since when the messages began to wait, in nanoseconds of a steady clock
+ * @param sinceNanos when the messages began to wait, in nanoseconds of a steady clock
  * @param cause the last failure; null if there was no answer
  */
 public record Stall(
-    Destination destination, @Nullable String messageId, long since, @Nullable String cause) {
+    Destination destination, @Nullable String messageId, long sinceNanos, @Nullable String cause) {
   /** After this time without any answer, health reports a destination: 10 s. */
-  private static final long SILENT_AFTER = TimeUnit.SECONDS.toNanos(10);
+  private static final long SILENT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The most stalled topics that the relay's health lists. */
-  private static final int MOST_TOPICS = 10;
+  private static final int MAX_LISTED_TOPICS = 10;
 
   /** The message of the broker's failure, or else of the failure itself. */
   public static String causeOf(Throwable failure) {
@@ -37,28 +37,32 @@ public record Stall(
   }
 
   /** This stall, or if it has no cause, a copy with the producer's last failure as its cause. */
-  public Stall explainedBy(RelayProducer producer) {
+  public Stall withCauseFrom(RelayProducer producer) {
     if (cause != null) {
       return this;
     }
     return producer
         .lastFailure(destination.topic(), destination.lane())
-        .map(failure -> new Stall(destination, messageId, since, causeOf(failure)))
+        .map(failure -> new Stall(destination, messageId, sinceNanos, causeOf(failure)))
         .orElse(this);
   }
 
   /** The reasons for {@link OutboxHealth}: one for each topic. */
-  public static List<String> reasons(Collection<Stall> stalls, Duration warnAfter, long now) {
+  public static List<String> healthProblems(
+      Collection<Stall> stalls, Duration warnAfter, long now) {
     Map<String, Stall> worst = new TreeMap<>();
     for (Stall stall : stalls) {
       if (stall.isReported(SteadyClock.nanos(warnAfter), now)) {
-        worst.merge(stall.destination.topic(), stall, Stall::worse);
+        worst.merge(stall.destination.topic(), stall, Stall::chooseWorse);
       }
     }
     List<String> reasons = new ArrayList<>();
-    worst.values().stream().limit(MOST_TOPICS).forEach(stall -> reasons.add(stall.reason(now)));
-    if (worst.size() > MOST_TOPICS) {
-      reasons.add("Messages to " + (worst.size() - MOST_TOPICS) + " more topics are not sent");
+    worst.values().stream()
+        .limit(MAX_LISTED_TOPICS)
+        .forEach(stall -> reasons.add(stall.describe(now)));
+    if (worst.size() > MAX_LISTED_TOPICS) {
+      reasons.add(
+          "Messages to " + (worst.size() - MAX_LISTED_TOPICS) + " more topics are not sent");
     }
     return reasons;
   }
@@ -66,32 +70,32 @@ public record Stall(
   /** Whether health reports this stall; later without a failure, as the send may only be slow. */
   private boolean isReported(long warnAfter, long now) {
     return cause == null
-        ? now - since > warnAfter || destination.silence(now) > SILENT_AFTER
-        : now - since > Destination.STALLED_AFTER;
+        ? now - sinceNanos > warnAfter || destination.nanosWithoutConfirm(now) > SILENT_AFTER_NANOS
+        : now - sinceNanos > Destination.STALLED_AFTER_NANOS;
   }
 
-  private Stall worse(Stall other) {
+  private Stall chooseWorse(Stall other) {
     if ((cause == null) != (other.cause == null)) {
       return cause == null ? other : this;
     }
     if ((messageId == null) != (other.messageId == null)) {
       return messageId == null ? this : other;
     }
-    return since - other.since <= 0 ? this : other;
+    return sinceNanos - other.sinceNanos <= 0 ? this : other;
   }
 
-  String reason(long now) {
+  String describe(long now) {
     String what =
         messageId == null
             ? "Messages to " + destination
             : "Message "
-                + UserText.escaped(messageId)
+                + UserText.escape(messageId)
                 + " to "
                 + destination
                 + " and later ones of its key";
     return what
         + " have waited for "
-        + TimeUnit.NANOSECONDS.toSeconds(now - since)
+        + TimeUnit.NANOSECONDS.toSeconds(now - sinceNanos)
         + " s, and are retried until they are confirmed: "
         + (cause == null
             ? "the broker has not stored them. Check that it and this topic are available"

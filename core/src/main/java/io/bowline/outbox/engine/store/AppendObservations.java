@@ -29,35 +29,35 @@ public final class AppendObservations {
   private static final String NAME = "bowline.append";
 
   /** Callbacks that each end one observation, with the failure of the append if there is one. */
-  private final List<Consumer<@Nullable Throwable>> begun = new ArrayList<>();
+  private final List<Consumer<@Nullable Throwable>> stopCallbacks = new ArrayList<>();
 
   /** The observed action, which stores messages in an outbox. */
   public interface Append<T, E extends Exception> {
-    T of(List<Message> messages) throws E;
+    T store(List<Message> messages) throws E;
   }
 
   private AppendObservations() {}
 
   /** Runs an append, with trace headers on its messages if there is a registry. */
-  public static <T, E extends Exception> T around(
+  public static <T, E extends Exception> T observeAppend(
       Telemetry telemetry, List<Message> messages, Append<T, E> append) throws E {
-    ObservationRegistry registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
+    ObservationRegistry registry = telemetry.observations().orElse(Watched.FALLBACK_REGISTRY);
     if (registry == null) {
-      return append.of(messages);
+      return append.store(messages);
     }
     AppendObservations all = new AppendObservations();
     ObservationTimers timers = telemetry.timers();
     Throwable failure = null;
     try {
-      return append.of(
+      return append.store(
           timers == null
-              ? messages.stream().map(one -> all.begin(registry, one)).toList()
-              : all.startTimers(timers.named(NAME), messages));
+              ? messages.stream().map(one -> all.startObservation(registry, one)).toList()
+              : all.startTimers(timers.forName(NAME), messages));
     } catch (Throwable thrown) {
       failure = thrown;
       throw thrown;
     } finally {
-      for (Consumer<@Nullable Throwable> one : all.begun) {
+      for (Consumer<@Nullable Throwable> one : all.stopCallbacks) {
         one.accept(failure);
       }
     }
@@ -67,16 +67,16 @@ public final class AppendObservations {
     for (Message message : messages) {
       ObservationTimers.Sample sample = timers.start(message.topic());
       if (sample != null) {
-        begun.add(sample::stop);
+        stopCallbacks.add(sample::stop);
       }
     }
     return messages;
   }
 
-  private Message begin(ObservationRegistry registry, Message message) {
+  private Message startObservation(ObservationRegistry registry, Message message) {
     Map<String, String> headers = new LinkedHashMap<>();
     SenderContext<Map<String, String>> context =
-        new SenderContext<>(AppendObservations::set, Kind.PRODUCER);
+        new SenderContext<>(AppendObservations::setHeader, Kind.PRODUCER);
     context.setCarrier(headers);
     Watched watched =
         Watched.start(
@@ -87,7 +87,7 @@ public final class AppendObservations {
     if (watched == null) {
       return message;
     }
-    begun.add(watched::stop);
+    stopCallbacks.add(watched::stop);
     try {
       return message.headers(headers);
     } catch (RuntimeException notCarried) { // no value, or a header name that brokers do not carry
@@ -96,7 +96,7 @@ public final class AppendObservations {
     }
   }
 
-  private static void set(@Nullable Map<String, String> headers, String name, String value) {
+  private static void setHeader(@Nullable Map<String, String> headers, String name, String value) {
     if (headers != null) {
       headers.put(name, value);
     }

@@ -5,13 +5,13 @@ import java.util.concurrent.TimeUnit;
 
 /** Spaces the counts of a backlog by its size, since each count reads all of its rows. */
 public final class CountPace {
-  private static final long PER_ROW = TimeUnit.MILLISECONDS.toNanos(1);
-  private static final long LONGEST = TimeUnit.MINUTES.toNanos(2);
+  private static final long PAUSE_PER_ROW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   private CountPace() {}
 
   /** The minimum pause after a count that has read this many rows. */
   public static long pauseNanos(long rows) {
-    return Math.min(LONGEST, rows * PER_ROW);
+    return Math.min(MAX_PAUSE_NANOS, rows * PAUSE_PER_ROW_NANOS);
   }
 }

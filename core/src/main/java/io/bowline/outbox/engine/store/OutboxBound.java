@@ -28,66 +28,67 @@ public final class OutboxBound {
   private static final Logger log = LoggerFactory.getLogger(OutboxStore.class);
 
   /** The default limit: 1,000,000 messages. */
-  public static final long DEFAULT_MOST = 1_000_000;
+  public static final long DEFAULT_MAX_PENDING = 1_000_000;
 
   /** The least number of appended messages between two counts. */
-  private static final long COUNTED_AFTER = 1_000;
+  private static final long MIN_APPENDS_BETWEEN_COUNTS = 1_000;
 
   /** The most rows that an append counts by itself. */
-  static final long COUNTED_IN_APPEND = 10_000;
+  static final long MAX_ROWS_COUNTED_IN_APPEND = 10_000;
 
-  private static final int PART_OF_ROOM = 16;
-  private static final long OLD_AFTER_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final long OLD_WHILE_FULL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int REMAINING_ROOM_DIVISOR = 16;
+  private static final long MIN_RECOUNT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long RECOUNT_WHILE_FULL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final String outbox;
-  private final long most;
-  private final boolean refuses;
-  private final LongSupplier nanos;
-  private final AtomicLong left = new AtomicLong();
-  private final AtomicLong countAt;
+  private final long maxPending;
+  private final boolean refusesWhenFull;
+  private final LongSupplier nanoClock;
+  private final AtomicLong appendsUntilCount = new AtomicLong();
+  private final AtomicLong nextCountNanos;
   private final OncePerMinute warnings = new OncePerMinute();
   private volatile boolean full;
-  private volatile CompletableFuture<?> background = CompletableFuture.completedFuture(null);
+  private volatile CompletableFuture<?> backgroundCount = CompletableFuture.completedFuture(null);
 
-  public OutboxBound(String outbox, long most, boolean refuses) {
-    this(outbox, most, refuses, System::nanoTime);
+  public OutboxBound(String outbox, long maxPending, boolean refusesWhenFull) {
+    this(outbox, maxPending, refusesWhenFull, System::nanoTime);
   }
 
-  public OutboxBound(String outbox, long most, boolean refuses, LongSupplier nanos) {
+  public OutboxBound(
+      String outbox, long maxPending, boolean refusesWhenFull, LongSupplier nanoClock) {
     this.outbox = outbox;
-    this.most = most;
-    this.refuses = refuses;
-    this.nanos = nanos;
-    this.countAt = new AtomicLong(nanos.getAsLong());
+    this.maxPending = maxPending;
+    this.refusesWhenFull = refusesWhenFull;
+    this.nanoClock = nanoClock;
+    this.nextCountNanos = new AtomicLong(nanoClock.getAsLong());
   }
 
   /** A copy with another limit. */
-  public OutboxBound limit(long messages) {
-    check(messages);
-    return new OutboxBound(outbox, messages, refuses, nanos);
+  public OutboxBound withLimit(long messages) {
+    checkLimit(messages);
+    return new OutboxBound(outbox, messages, refusesWhenFull, nanoClock);
   }
 
   /** A copy that refuses appends beyond the limit, or only logs them. */
-  public OutboxBound refusing(boolean refuse) {
-    return new OutboxBound(outbox, most, refuse, nanos);
+  public OutboxBound withRefusal(boolean refuse) {
+    return new OutboxBound(outbox, maxPending, refuse, nanoClock);
   }
 
   /** The most messages that may wait. */
-  public long most() {
-    return most;
+  public long maxPending() {
+    return maxPending;
   }
 
   /** Counts waiting messages, up to a limit. */
   @FunctionalInterface
   public interface Counting<E extends Exception> {
-    long count(long most) throws E;
+    long count(long limit) throws E;
   }
 
-  public static void check(long most) {
-    if (most < 1 || most > Pending.MOST_COUNTED) {
+  public static void checkLimit(long limit) {
+    if (limit < 1 || limit > Pending.MOST_COUNTED) {
       throw new IllegalArgumentException(
-          "From 1 to " + Pending.MOST_COUNTED + " messages may wait, but it was " + most);
+          "From 1 to " + Pending.MOST_COUNTED + " messages may wait, but it was " + limit);
     }
   }
 
@@ -95,61 +96,70 @@ public final class OutboxBound {
    * Whether messages may be appended.
    *
    * @param counting counts in the transaction of the append
-   * @param apart starts a count, up to a limit, on another thread and connection
+   * @param countInBackground starts a count, up to a limit, on another thread and connection
    */
-  public <E extends Exception> boolean admits(
-      Counting<E> counting, LongFunction<CompletableFuture<Long>> apart, int messages) throws E {
+  public <E extends Exception> boolean tryAdmit(
+      Counting<E> counting, LongFunction<CompletableFuture<Long>> countInBackground, int messages)
+      throws E {
     boolean isFull = full;
-    long before = left.getAndAdd(-messages);
+    long before = appendsUntilCount.getAndAdd(-messages);
     boolean usedUp = !isFull && before >= 0 && before < messages; // true for only one thread
     if (usedUp || claimCountIfOutdated()) {
-      isFull = count(counting, apart, messages);
+      isFull = countAndCheckFull(counting, countInBackground, messages);
     }
-    if (isFull && refuses) {
+    if (isFull && refusesWhenFull) {
       return false;
     }
     if (isFull && warnings.allows("full")) {
       log.warn(
           "{} messages or more are waiting in outbox {}: check that a relay is running and the"
               + " broker is available. Logged at most once a minute",
-          most,
+          maxPending,
           outbox);
     }
     return true;
   }
 
-  private <E extends Exception> boolean count(
-      Counting<E> counting, LongFunction<CompletableFuture<Long>> apart, int messages) throws E {
-    boolean failed = background.isCompletedExceptionally();
-    long limit = failed || (full && refuses) ? most : Math.min(most, COUNTED_IN_APPEND);
+  private <E extends Exception> boolean countAndCheckFull(
+      Counting<E> counting, LongFunction<CompletableFuture<Long>> countInBackground, int messages)
+      throws E {
+    boolean failed = backgroundCount.isCompletedExceptionally();
+    long limit =
+        failed || (full && refusesWhenFull)
+            ? maxPending
+            : Math.min(maxPending, MAX_ROWS_COUNTED_IN_APPEND);
     long pending = counting.count(limit);
     if (failed) {
-      background = CompletableFuture.completedFuture(null);
+      backgroundCount = CompletableFuture.completedFuture(null);
     }
-    if (pending < limit || limit == most) {
+    if (pending < limit || limit == maxPending) {
       return applyCount(pending, messages);
     }
-    left.set(COUNTED_AFTER);
-    if (background.isDone()) {
-      background = apart.apply(most).thenAccept(all -> applyCount(all, messages));
+    appendsUntilCount.set(MIN_APPENDS_BETWEEN_COUNTS);
+    if (backgroundCount.isDone()) {
+      backgroundCount =
+          countInBackground.apply(maxPending).thenAccept(all -> applyCount(all, messages));
     }
     return full;
   }
 
   /** Whether the last count is outdated; true for only one of several concurrent callers. */
   private boolean claimCountIfOutdated() {
-    long now = nanos.getAsLong();
-    long at = countAt.get();
-    return now - at >= 0 && countAt.compareAndSet(at, now + OLD_WHILE_FULL_NANOS);
+    long now = nanoClock.getAsLong();
+    long at = nextCountNanos.get();
+    return now - at >= 0 && nextCountNanos.compareAndSet(at, now + RECOUNT_WHILE_FULL_NANOS);
   }
 
   private boolean applyCount(long pending, int messages) {
-    boolean isFull = pending >= most;
-    long part = Math.max(COUNTED_AFTER, (most - pending) / PART_OF_ROOM);
-    left.set(Math.max(0, part - messages)); // a negative value would mark a running count
+    boolean isFull = pending >= maxPending;
+    long part =
+        Math.max(MIN_APPENDS_BETWEEN_COUNTS, (maxPending - pending) / REMAINING_ROOM_DIVISOR);
+    appendsUntilCount.set(
+        Math.max(0, part - messages)); // a negative value would mark a running count
     // Other instances append too, so a nearly full outbox is counted as often as a short backlog.
-    long old = Math.max(OLD_AFTER_NANOS, CountPace.pauseNanos(Math.min(pending, most - pending)));
-    countAt.set(nanos.getAsLong() + (isFull ? OLD_WHILE_FULL_NANOS : old));
+    long old =
+        Math.max(MIN_RECOUNT_NANOS, CountPace.pauseNanos(Math.min(pending, maxPending - pending)));
+    nextCountNanos.set(nanoClock.getAsLong() + (isFull ? RECOUNT_WHILE_FULL_NANOS : old));
     full = isFull;
     return isFull;
   }

@@ -31,7 +31,7 @@ import java.util.Set;
  */
 public final class OutboxCodec {
   private static final int VERSION = 1;
-  private static final int NULL = -1;
+  private static final int NULL_LENGTH = -1;
 
   private OutboxCodec() {}
 
@@ -48,16 +48,16 @@ public final class OutboxCodec {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(message.body().length + 256);
     try (DataOutputStream out = new DataOutputStream(bytes)) {
       out.writeByte(VERSION);
-      write(out, message.topic().getBytes(UTF_8));
-      write(out, message.id().orElseThrow().getBytes(UTF_8));
+      writeWithLength(out, message.topic().getBytes(UTF_8));
+      writeWithLength(out, message.id().orElseThrow().getBytes(UTF_8));
       out.writeBoolean(message.key().isPresent());
-      write(out, message.key().orElse("").getBytes(UTF_8));
+      writeWithLength(out, message.key().orElse("").getBytes(UTF_8));
       out.writeInt(message.headers().size());
       for (Map.Entry<String, String> header : message.headers().entrySet()) {
-        write(out, header.getKey().getBytes(UTF_8));
-        write(out, header.getValue().getBytes(UTF_8));
+        writeWithLength(out, header.getKey().getBytes(UTF_8));
+        writeWithLength(out, header.getValue().getBytes(UTF_8));
       }
-      write(out, message.body());
+      writeWithLength(out, message.body());
       if (message.raw().isPresent()) {
         writeRaw(out, message.raw().get(), message.headers().keySet());
       }
@@ -86,17 +86,17 @@ public final class OutboxCodec {
     out.writeBoolean(raw.hasBody());
     out.writeInt(kept.size());
     for (RawMessage.Header header : kept) {
-      write(out, header.name().getBytes(UTF_8));
+      writeWithLength(out, header.name().getBytes(UTF_8));
       Optional<byte[]> value = header.bytes();
       if (value.isPresent()) {
-        write(out, value.get());
+        writeWithLength(out, value.get());
       } else {
-        out.writeInt(NULL);
+        out.writeInt(NULL_LENGTH);
       }
     }
   }
 
-  private static void write(DataOutputStream out, byte[] bytes) throws IOException {
+  private static void writeWithLength(DataOutputStream out, byte[] bytes) throws IOException {
     out.writeInt(bytes.length);
     out.write(bytes);
   }
@@ -117,16 +117,16 @@ public final class OutboxCodec {
                 + VERSION
                 + ": it was appended by a later Bowline, so update the relay");
       }
-      Message message = Message.to(text(in)).id(text(in));
+      Message message = Message.to(readText(in)).id(readText(in));
       boolean keyed = in.readBoolean();
-      String key = text(in);
+      String key = readText(in);
       int headers = in.readInt();
       Map<String, String> all = new LinkedHashMap<>();
       for (int i = 0; i < headers; i++) {
-        all.put(text(in), text(in));
+        all.put(readText(in), readText(in));
       }
-      Message whole = message.headers(all).body(read(in));
-      whole = in.available() > 0 ? withRaw(whole, in) : whole;
+      Message whole = message.headers(all).body(readWithLength(in));
+      whole = in.available() > 0 ? readRawParts(whole, in) : whole;
       if (!keyed) {
         return whole;
       }
@@ -137,27 +137,27 @@ public final class OutboxCodec {
     }
   }
 
-  private static Message withRaw(Message text, DataInputStream in) throws IOException {
+  private static Message readRawParts(Message text, DataInputStream in) throws IOException {
     Message message = in.readBoolean() ? text : text.withoutBody();
     Set<String> seen = new HashSet<>();
     for (int left = in.readInt(); left > 0; left--) {
-      String name = text(in);
+      String name = readText(in);
       int length = in.readInt();
       message = seen.add(name) ? message.withoutHeaders(name::equals) : message;
-      message = message.appendHeader(name, length == NULL ? null : read(in, length));
+      message = message.appendHeader(name, length == NULL_LENGTH ? null : readBytes(in, length));
     }
     return message;
   }
 
-  private static String text(DataInputStream in) throws IOException {
-    return new String(read(in), UTF_8);
+  private static String readText(DataInputStream in) throws IOException {
+    return new String(readWithLength(in), UTF_8);
   }
 
-  private static byte[] read(DataInputStream in) throws IOException {
-    return read(in, in.readInt());
+  private static byte[] readWithLength(DataInputStream in) throws IOException {
+    return readBytes(in, in.readInt());
   }
 
-  private static byte[] read(DataInputStream in, int length) throws IOException {
+  private static byte[] readBytes(DataInputStream in, int length) throws IOException {
     if (length < 0 || length > in.available()) {
       throw new IOException("A part of " + length + " bytes, where " + in.available() + " follow");
     }

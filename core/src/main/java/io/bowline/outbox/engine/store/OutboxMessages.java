@@ -20,7 +20,7 @@ public final class OutboxMessages {
    */
   public static final int LANES = 32;
 
-  private static final Duration ID_WITHIN = Duration.ofSeconds(5);
+  private static final Duration ID_TIMEOUT = Duration.ofSeconds(5);
   private static final MessageIds IDS = UuidV7Ids.system();
 
   private OutboxMessages() {}
@@ -31,21 +31,22 @@ public final class OutboxMessages {
    * @throws IllegalArgumentException if the consumer whose handler appends it would skip it, or if
    *     its id or key cannot be stored unchanged
    */
-  public static Message prepared(String name, MessageInterceptors interceptors, Message given) {
+  public static Message prepareForStorage(
+      String name, MessageInterceptors interceptors, Message given) {
     Message message = interceptors.apply(given);
-    String id = message.id().orElseGet(() -> IDS.next(ID_WITHIN));
+    String id = message.id().orElseGet(() -> IDS.next(ID_TIMEOUT));
     requireWholeCharacters(name, "id", id);
     message.key().ifPresent(key -> requireWholeCharacters(name, "key", key));
     if (CurrentCall.wouldSkip(message.topic(), id, message.headers(), message.tag().orElse(null))) {
       throw new IllegalArgumentException(
           "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
-              .formatted(UserText.shown(id, 200), name, message.topic()));
+              .formatted(UserText.truncateAndEscape(id, 200), name, message.topic()));
     }
     return message.id().isPresent() ? message : message.id(id);
   }
 
   private static void requireWholeCharacters(String outbox, String what, String text) {
-    int half = TextCodec.firstHalfPair(text);
+    int half = TextCodec.indexOfUnpairedSurrogate(text);
     if (half >= 0) {
       throw new IllegalArgumentException(
           "A message is not added to outbox %s: its %s has half a surrogate pair at index %d, which cannot be stored. Shorten a text by code points, as with offsetByCodePoints, so that no emoji is cut"

@@ -12,136 +12,144 @@ final class AdaptiveLimit {
    * A confirm counts as fast if it takes less than the allowed queueing time divided by this
    * number. It then raises the limit by more than its own size.
    */
-  private static final int FAST_PART = 4;
+  private static final int FAST_CONFIRM_DIVISOR = 4;
 
-  private static final int FAST_GAIN = 3;
+  private static final int FAST_CONFIRM_GAIN = 3;
 
   /** With so few messages in flight, no delay is caused by them. */
-  private static final int FEW = 2;
+  private static final int MESSAGES_WITHOUT_QUEUEING = 2;
 
   /**
    * What an unused limit keeps of its growth, so that a burst after a rest takes one round trip. If
    * the link has become slow meanwhile, 20 KiB/s carry it within the default confirm timeout.
    */
-  private static final Window RESTED = new Window(2_048, 512 << 10);
+  private static final Window MAX_IDLE_LIMIT = new Window(2_048, 512 << 10);
 
-  private final Window initial;
-  private final Window most;
-  private final Delays delays;
-  private volatile double messages;
-  private volatile double bytes;
-  private long latency = Long.MAX_VALUE;
+  private final Window initialLimit;
+  private final Window maxLimit;
+  private final Delays delayThresholds;
+  private volatile double limitMessages;
+  private volatile double limitBytes;
+  private long baseLatencyNanos = Long.MAX_VALUE;
 
   /**
    * The thresholds of queueing, as parts of the confirm timeout without the latency.
    *
-   * @param growPart the limit grows below one part in so many
-   * @param shrinkPart it shrinks above one part in so many
+   * @param growBelowDivisor the limit grows below one part in so many
+   * @param shrinkAboveDivisor it shrinks above one part in so many
    */
-  record Delays(long timeout, int growPart, int shrinkPart) {}
+  record Delays(long confirmTimeoutNanos, int growBelowDivisor, int shrinkAboveDivisor) {}
 
-  AdaptiveLimit(Window initial, Window most, Delays delays) {
-    this.initial =
+  AdaptiveLimit(Window initialLimit, Window maxLimit, Delays delayThresholds) {
+    this.initialLimit =
         new Window(
-            Math.min(initial.messages(), most.messages()), Math.min(initial.bytes(), most.bytes()));
-    this.most = most;
-    this.delays = delays;
-    messages = this.initial.messages();
-    bytes = this.initial.bytes();
+            Math.min(initialLimit.messages(), maxLimit.messages()),
+            Math.min(initialLimit.bytes(), maxLimit.bytes()));
+    this.maxLimit = maxLimit;
+    this.delayThresholds = delayThresholds;
+    limitMessages = this.initialLimit.messages();
+    limitBytes = this.initialLimit.bytes();
   }
 
   /** Whether one more message of any size may join this {@link Load}; always if it is empty. */
-  boolean allows(long inFlight) {
-    return Load.messages(inFlight) < messages && Load.bytes(inFlight) < bytes;
+  boolean allowsOneMore(long inFlight) {
+    return Load.messages(inFlight) < limitMessages && Load.bytes(inFlight) < limitBytes;
   }
 
   /** Whether one more message may join; reads the confirming threads' count only near the limit. */
-  boolean allows(LoadCounter inFlight) {
-    return allows(inFlight.atMost()) || allows(inFlight.get());
+  boolean allowsOneMore(LoadCounter inFlight) {
+    return allowsOneMore(inFlight.upperBound()) || allowsOneMore(inFlight.get());
   }
 
   /**
    * Adapts to a confirm.
    *
    * @param inFlight the {@link Load} before the confirm
-   * @param wanted whether messages wait: a limit that is not used proves nothing, and does not grow
+   * @param messagesWait whether messages wait: a limit that is not used proves nothing, and does
+   *     not grow
    */
-  synchronized void confirmed(long delay, int size, long inFlight, boolean wanted) {
-    boolean few = messages <= FEW || bytes <= (double) FEW * size;
-    latency = Math.min(few ? delay : Math.min(latency, delay), delays.timeout / 2);
-    long spare = delays.timeout - latency;
-    long early = spare / delays.growPart;
-    long late = latency + spare / delays.shrinkPart;
+  synchronized void onConfirm(long delay, int size, long inFlight, boolean messagesWait) {
+    boolean few =
+        limitMessages <= MESSAGES_WITHOUT_QUEUEING
+            || limitBytes <= (double) MESSAGES_WITHOUT_QUEUEING * size;
+    baseLatencyNanos =
+        Math.min(
+            few ? delay : Math.min(baseLatencyNanos, delay),
+            delayThresholds.confirmTimeoutNanos / 2);
+    long spare = delayThresholds.confirmTimeoutNanos - baseLatencyNanos;
+    long early = spare / delayThresholds.growBelowDivisor;
+    long late = baseLatencyNanos + spare / delayThresholds.shrinkAboveDivisor;
     if (delay > late) {
       // The ratio is squared, since what is sent now waits behind all that is late already.
       double lost = 1 - Math.pow((double) late / delay, 2);
-      set(
-          Math.min(messages, (double) Load.messages(inFlight)) - lost,
-          Math.min(bytes, (double) Load.bytes(inFlight)) - lost * size);
-    } else if (wanted && delay < latency + early) {
-      double gain = delay < early / FAST_PART ? FAST_GAIN : 1;
+      setLimit(
+          Math.min(limitMessages, (double) Load.messages(inFlight)) - lost,
+          Math.min(limitBytes, (double) Load.bytes(inFlight)) - lost * size);
+    } else if (messagesWait && delay < baseLatencyNanos + early) {
+      double gain = delay < early / FAST_CONFIRM_DIVISOR ? FAST_CONFIRM_GAIN : 1;
       // Dead lanes may hold more than the limit; this confirm shows that they do not load the link.
-      set(
-          Math.max(messages, (double) Load.messages(inFlight)) + gain,
-          Math.max(bytes, (double) Load.bytes(inFlight)) + gain * size);
+      setLimit(
+          Math.max(limitMessages, (double) Load.messages(inFlight)) + gain,
+          Math.max(limitBytes, (double) Load.bytes(inFlight)) + gain * size);
     }
   }
 
   /** Takes back the room of a failed attempt, which proves nothing about the link. */
-  synchronized void failed(int size) {
-    set(
-        Math.max(Math.min(messages, initial.messages()), messages - 1),
-        Math.max(Math.min(bytes, (double) initial.bytes()), bytes - size));
+  synchronized void onAttemptFailed(int size) {
+    setLimit(
+        Math.max(Math.min(limitMessages, initialLimit.messages()), limitMessages - 1),
+        Math.max(Math.min(limitBytes, (double) initialLimit.bytes()), limitBytes - size));
   }
 
   /** Starts again with the smallest limit. */
-  synchronized void restart() {
-    set(Math.min(messages, FEW), bytes);
+  synchronized void restartSlowly() {
+    setLimit(Math.min(limitMessages, MESSAGES_WITHOUT_QUEUEING), limitBytes);
   }
 
   /**
-   * Halves what was not used, down to {@link #RESTED}, since the link may have changed. After an
-   * idle time a limit below the initial one returns to that.
+   * Halves what was not used, down to {@link #MAX_IDLE_LIMIT}, since the link may have changed.
+   * After an idle time a limit below the initial one returns to that.
    *
    * @param peak the highest {@link Load} since the last call
    * @param periods how often to halve
    */
-  synchronized void age(long peak, long periods) {
+  synchronized void decayUnusedLimit(long peak, long periods) {
     double part = Math.pow(0.5, (double) periods);
-    double keptMessages = Math.max(restedMessages(), messages * part);
-    double keptBytes = Math.max(restedBytes(), bytes * part);
+    double keptMessages = Math.max(idleLimitMessages(), limitMessages * part);
+    double keptBytes = Math.max(idleLimitBytes(), limitBytes * part);
     if (peak == 0) {
-      set(keptMessages, keptBytes);
+      setLimit(keptMessages, keptBytes);
     } else {
-      set(
-          Math.min(messages, Math.max(keptMessages, 2.0 * Load.messages(peak))),
-          Math.min(bytes, Math.max(keptBytes, 2.0 * Load.bytes(peak))));
+      setLimit(
+          Math.min(limitMessages, Math.max(keptMessages, 2.0 * Load.messages(peak))),
+          Math.min(limitBytes, Math.max(keptBytes, 2.0 * Load.bytes(peak))));
     }
   }
 
-  private void set(double newMessages, double newBytes) {
-    messages = Math.max(1, Math.min(most.messages(), newMessages));
-    bytes = Math.max(1, Math.min((double) most.bytes(), newBytes));
+  private void setLimit(double newMessages, double newBytes) {
+    limitMessages = Math.max(1, Math.min(maxLimit.messages(), newMessages));
+    limitBytes = Math.max(1, Math.min((double) maxLimit.bytes(), newBytes));
   }
 
-  /** Whether {@link #age} has nothing left to change in an idle time. */
-  boolean isRested() {
-    return messages == restedMessages() && bytes == restedBytes();
+  /** Whether {@link #decayUnusedLimit} has nothing left to change in an idle time. */
+  boolean isAtIdleLimit() {
+    return limitMessages == idleLimitMessages() && limitBytes == idleLimitBytes();
   }
 
-  private double restedMessages() {
-    return Math.max(initial.messages(), Math.min(messages, RESTED.messages()));
+  private double idleLimitMessages() {
+    return Math.max(initialLimit.messages(), Math.min(limitMessages, MAX_IDLE_LIMIT.messages()));
   }
 
-  private double restedBytes() {
-    return Math.max((double) initial.bytes(), Math.min(bytes, (double) RESTED.bytes()));
+  private double idleLimitBytes() {
+    return Math.max(
+        (double) initialLimit.bytes(), Math.min(limitBytes, (double) MAX_IDLE_LIMIT.bytes()));
   }
 
-  long messages() {
-    return (long) Math.ceil(messages);
+  long limitMessages() {
+    return (long) Math.ceil(limitMessages);
   }
 
-  long bytes() {
-    return (long) Math.ceil(bytes);
+  long limitBytes() {
+    return (long) Math.ceil(limitBytes);
   }
 }

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * hold. Guarded by the lock of its lane, except where noted.
  */
 public final class LaneFlow {
-  private final ProducerFlow producer;
+  private final ProducerFlow producerFlow;
   private final AdaptiveLimit limit;
   private final Sender sender;
 
@@ -18,10 +18,10 @@ public final class LaneFlow {
   private final LoadCounter inFlight = new LoadCounter();
 
   private final AtomicBoolean wakePlanned = new AtomicBoolean();
-  private volatile boolean waits;
+  private volatile boolean hasWaitingMessages;
   private volatile boolean confirmedLately;
-  private long lastConfirm;
-  private long peak;
+  private long lastConfirmNanos;
+  private long peakLoad;
   private boolean awaitsTurn;
   private boolean hasTurn;
 
@@ -31,28 +31,29 @@ public final class LaneFlow {
     void resume(Runnable first);
   }
 
-  LaneFlow(ProducerFlow producer, AdaptiveLimit limit, Sender sender) {
-    this.producer = producer;
+  LaneFlow(ProducerFlow producerFlow, AdaptiveLimit limit, Sender sender) {
+    this.producerFlow = producerFlow;
     this.limit = limit;
     this.sender = sender;
   }
 
   /** Whether a message may be handed over now. */
-  public boolean isOpen() {
-    return limit.allows(inFlight) && (producer.isOpen() || inFlight.get() == 0);
+  public boolean canHandOver() {
+    return limit.allowsOneMore(inFlight)
+        && (producerFlow.canSendWithoutTurn() || inFlight.get() == 0);
   }
 
   /** Whether a waiting message may be handed over; if not, the lane is resumed when it may. */
-  public boolean claim() {
-    if (!limit.allows(inFlight)) {
+  public boolean claimRoomOrQueueForTurn() {
+    if (!limit.allowsOneMore(inFlight)) {
       return false;
     }
-    if (hasTurn || isOpen()) {
+    if (hasTurn || canHandOver()) {
       return true;
     }
     if (!awaitsTurn) {
       awaitsTurn = true;
-      producer.awaitTurn(this);
+      producerFlow.queueForTurn(this);
     }
     return false;
   }
@@ -66,41 +67,41 @@ public final class LaneFlow {
   }
 
   /**
-   * Records that messages wait. It must precede {@link #claim}, because the thread of an answer
-   * checks in the opposite order.
+   * Records that messages wait. It must precede {@link #claimRoomOrQueueForTurn}, because the
+   * thread of an answer checks in the opposite order.
    */
   public void startWaiting() {
-    if (!waits) {
-      waits = true;
+    if (!hasWaitingMessages) {
+      hasWaitingMessages = true;
     }
   }
 
   /** The lane has handed over what it may; a turn that it did not use is over. */
-  public void resumed(boolean stillWaits) {
+  public void onResumeEnded(boolean stillWaits) {
     hasTurn = false;
-    if (waits && !stillWaits) {
-      waits = false;
+    if (hasWaitingMessages && !stillWaits) {
+      hasWaitingMessages = false;
     }
   }
 
   /** Counts an attempt that begins. */
-  public void handedOver(int size) {
-    long load = Load.of(size);
+  public void onAttemptStarted(int size) {
+    long load = Load.ofOneMessage(size);
     // Fields are written only if they change: the confirming thread reads their cache line.
     if (hasTurn) {
       hasTurn = false;
     }
     inFlight.add(load);
-    if (Load.max(peak, inFlight.atMost()) != peak) {
-      long highest = Load.max(peak, inFlight.get());
-      if (highest != peak) {
-        peak = highest;
+    if (Load.max(peakLoad, inFlight.upperBound()) != peakLoad) {
+      long highest = Load.max(peakLoad, inFlight.get());
+      if (highest != peakLoad) {
+        peakLoad = highest;
       }
     }
-    producer.handedOver(load);
+    producerFlow.onAttemptStarted(load);
   }
 
-  /** Notes a confirm of any attempt, for {@link #lastConfirm}. Needs no lock. */
+  /** Notes a confirm of any attempt, for {@link #lastConfirmNanos}. Needs no lock. */
   public void noteConfirm() {
     if (!confirmedLately) {
       confirmedLately = true;
@@ -108,39 +109,39 @@ public final class LaneFlow {
   }
 
   /** Frees the room of a confirmed attempt, and adapts the limits. Needs no lock. */
-  public void confirmed(int size, long began) {
-    free(size);
-    boolean wanted = waits;
+  public void onAttemptConfirmed(int size, long began) {
+    subtractFromInFlight(size);
+    boolean wanted = hasWaitingMessages;
     // A fast confirm changes no limit unless messages wait, so the clock is not read for it.
-    if (wanted || producer.isContended() || producer.wasChecked(began)) {
-      long now = producer.clock.nanos();
-      limit.confirmed(now - began, size, inFlight.get() + Load.of(size), wanted);
-      producer.confirmed(began, now, size, wanted);
-      roomFreed();
+    if (wanted || producerFlow.isContended() || producerFlow.beganBeforeLastCheck(began)) {
+      long now = producerFlow.clock.nanos();
+      limit.onConfirm(now - began, size, inFlight.get() + Load.ofOneMessage(size), wanted);
+      producerFlow.onAttemptConfirmed(began, now, size, wanted);
+      onRoomFreed();
     }
   }
 
   /** Lowers the limits by the size of a failed attempt. */
-  public void failed(int size) {
-    limit.failed(size);
-    producer.failed(size);
+  public void onAttemptFailed(int size) {
+    limit.onAttemptFailed(size);
+    producerFlow.onAttemptFailed(size);
   }
 
   /** Frees the room of an attempt without a confirm of its own. Needs no lock. */
-  public void ended(int size) {
-    free(size);
-    roomFreed();
+  public void onAttemptEnded(int size) {
+    subtractFromInFlight(size);
+    onRoomFreed();
   }
 
-  private void free(int size) {
-    long load = Load.of(size);
-    producer.ended(load);
+  private void subtractFromInFlight(int size) {
+    long load = Load.ofOneMessage(size);
+    producerFlow.onAttemptEnded(load);
     inFlight.subtract(load);
   }
 
-  private void roomFreed() {
-    producer.planTurns();
-    if (waits) {
+  private void onRoomFreed() {
+    producerFlow.planTurns();
+    if (hasWaitingMessages) {
       wake();
     }
   }
@@ -148,34 +149,34 @@ public final class LaneFlow {
   /** Resumes the lane on the progress thread. Needs no lock. */
   public void wake() {
     if (wakePlanned.compareAndSet(false, true)) {
-      producer.progress.execute(() -> sender.resume(() -> wakePlanned.set(false)));
+      producerFlow.progressExecutor.execute(() -> sender.resume(() -> wakePlanned.set(false)));
     }
   }
 
   /** Starts slowly, after a pause. */
-  public void restart() {
-    limit.restart();
+  public void restartSlowly() {
+    limit.restartSlowly();
   }
 
   /** When the last confirm arrived, as exact as the time between two calls; 0 for never. */
-  public long lastConfirm(long now) {
+  public long lastConfirmNanos(long now) {
     if (confirmedLately) {
       confirmedLately = false;
-      lastConfirm = now;
+      lastConfirmNanos = now;
     }
-    return lastConfirm;
+    return lastConfirmNanos;
   }
 
   /** Lowers an unused limit; returns the highest {@link Load} since the last call. */
-  public long age(long periods) {
-    long highest = peak;
-    peak = inFlight.get();
-    limit.age(highest, periods);
+  public long decayUnusedLimit(long periods) {
+    long highest = peakLoad;
+    peakLoad = inFlight.get();
+    limit.decayUnusedLimit(highest, periods);
     return highest;
   }
 
   /** Whether idle time no longer changes the limit. Needs no lock. */
-  public boolean isRested() {
-    return limit.isRested();
+  public boolean isAtIdleLimit() {
+    return limit.isAtIdleLimit();
   }
 }

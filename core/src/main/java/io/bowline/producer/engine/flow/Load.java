@@ -12,7 +12,7 @@ final class Load {
   private Load() {}
 
   /** One message with a body of this size. */
-  static long of(int size) {
+  static long ofOneMessage(int size) {
     return ONE_MESSAGE + size;
   }
 

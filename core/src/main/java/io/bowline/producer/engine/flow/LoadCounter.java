@@ -9,31 +9,31 @@ import java.util.concurrent.atomic.AtomicLongArray;
  */
 final class LoadCounter {
   /** Indexes into {@link #sums}: those of the adding threads share a cache line. */
-  private static final int ADDED = 8;
+  private static final int ADDED_INDEX = 8;
 
-  private static final int SEEN_SUBTRACTED = 9;
-  private static final int SUBTRACTED = 24;
+  private static final int SEEN_SUBTRACTED_INDEX = 9;
+  private static final int SUBTRACTED_INDEX = 24;
 
   private final AtomicLongArray sums = new AtomicLongArray(32);
 
   void add(long load) {
-    sums.addAndGet(ADDED, load);
+    sums.addAndGet(ADDED_INDEX, load);
   }
 
   void subtract(long load) {
-    sums.addAndGet(SUBTRACTED, load);
+    sums.addAndGet(SUBTRACTED_INDEX, load);
   }
 
   /** The load now. */
   long get() {
-    long subtracted = sums.get(SUBTRACTED); // first, so that the difference is never negative
-    sums.lazySet(SEEN_SUBTRACTED, subtracted);
-    return sums.get(ADDED) - subtracted;
+    long subtracted = sums.get(SUBTRACTED_INDEX); // first, so that the difference is never negative
+    sums.lazySet(SEEN_SUBTRACTED_INDEX, subtracted);
+    return sums.get(ADDED_INDEX) - subtracted;
   }
 
   /** The load without what was subtracted since the last {@link #get}; cheap for adding threads. */
-  long atMost() {
-    long seen = sums.get(SEEN_SUBTRACTED);
-    return sums.get(ADDED) - seen;
+  long upperBound() {
+    long seen = sums.get(SEEN_SUBTRACTED_INDEX);
+    return sums.get(ADDED_INDEX) - seen;
   }
 }

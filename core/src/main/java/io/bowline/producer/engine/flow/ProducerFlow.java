@@ -15,16 +15,16 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class ProducerFlow {
   /** The limit at the start: a link of 10 KiB/s carries it within the default confirm timeout. */
-  private static final Window INITIAL = new Window(128, 256 << 10);
+  private static final Window INITIAL_LIMIT = new Window(128, 256 << 10);
 
   /** The lanes of a topic share the initial limit, but each starts with at least this. */
-  private static final Window LEAST_OF_LANE = new Window(16, 32 << 10);
+  private static final Window MIN_INITIAL_LANE_LIMIT = new Window(16, 32 << 10);
 
   /** After so many turns the progress thread does its other work. */
-  private static final int TURNS_AT_ONCE = 256;
+  private static final int MAX_TURNS_PER_TASK = 256;
 
   final SteadyClock clock;
-  final Executor progress;
+  final Executor progressExecutor;
   private final Window window;
   private final Delays laneDelays;
   private final AdaptiveLimit limit;
@@ -32,22 +32,25 @@ public final class ProducerFlow {
   /** The attempts without an answer. */
   private final LoadCounter inFlight = new LoadCounter();
 
-  private final Queue<LaneFlow> turns = new ConcurrentLinkedQueue<>();
+  private final Queue<LaneFlow> lanesAwaitingTurn = new ConcurrentLinkedQueue<>();
   private final AtomicInteger waitingLanes = new AtomicInteger();
   private final AtomicBoolean turnsPlanned = new AtomicBoolean();
 
-  /** The time of the last {@link #check}: a coarse clock that costs a confirm nothing. */
-  private volatile long checkedAt;
+  /**
+   * The time of the last {@link #takeProgressSinceCheck}: a coarse clock that costs a confirm
+   * nothing.
+   */
+  private volatile long lastCheckNanos;
 
-  private Progress sinceCheck = Progress.NONE;
+  private Progress progressSinceCheck = Progress.NONE;
 
   /**
    * Confirms of attempts that were in flight at a check.
    *
-   * @param oldest when the oldest of these attempts began
-   * @param at when the last of the confirms arrived
+   * @param oldestAttemptNanos when the oldest of these attempts began
+   * @param lastConfirmNanos when the last of the confirms arrived
    */
-  public record Progress(long oldest, long at) {
+  public record Progress(long oldestAttemptNanos, long lastConfirmNanos) {
     static final Progress NONE = new Progress(Long.MAX_VALUE, 0);
   }
 
@@ -55,29 +58,30 @@ public final class ProducerFlow {
    * Starts with the initial limit.
    *
    * @param timeout the confirm timeout, in nanoseconds
-   * @param progress runs the turns of lanes, one at a time
+   * @param progressExecutor runs the turns of lanes, one at a time
    */
-  public ProducerFlow(Window window, long timeout, SteadyClock clock, Executor progress) {
+  public ProducerFlow(Window window, long timeout, SteadyClock clock, Executor progressExecutor) {
     this.clock = clock;
-    this.progress = progress;
+    this.progressExecutor = progressExecutor;
     this.window = window;
-    limit = new AdaptiveLimit(INITIAL, window, new Delays(timeout, 20, 10));
+    limit = new AdaptiveLimit(INITIAL_LIMIT, window, new Delays(timeout, 20, 10));
     // A lane's thresholds are more lenient, so that it can gain its share of a link that others
     // keep busy.
     laneDelays = new Delays(timeout, 5, 3);
   }
 
-  public LaneFlow lane(WindowShare share, LaneFlow.Sender sender) {
+  public LaneFlow createLaneFlow(WindowShare share, LaneFlow.Sender sender) {
     Window initial =
         new Window(
-            Math.max(LEAST_OF_LANE.messages(), INITIAL.messages() / share.lanes),
-            Math.max(LEAST_OF_LANE.bytes(), INITIAL.bytes() / share.lanes));
+            Math.max(
+                MIN_INITIAL_LANE_LIMIT.messages(), INITIAL_LIMIT.messages() / share.topicLaneCount),
+            Math.max(MIN_INITIAL_LANE_LIMIT.bytes(), INITIAL_LIMIT.bytes() / share.topicLaneCount));
     return new LaneFlow(this, new AdaptiveLimit(initial, window, laneDelays), sender);
   }
 
   /** Whether a lane needs no turn: there is room, and half of the limit is free if others wait. */
-  boolean isOpen() {
-    return isContended() ? limit.allows(2 * inFlight.get()) : hasRoom();
+  boolean canSendWithoutTurn() {
+    return isContended() ? limit.allowsOneMore(2 * inFlight.get()) : hasRoom();
   }
 
   boolean isContended() {
@@ -85,42 +89,43 @@ public final class ProducerFlow {
   }
 
   private boolean hasRoom() {
-    return limit.allows(inFlight);
+    return limit.allowsOneMore(inFlight);
   }
 
-  void handedOver(long load) {
+  void onAttemptStarted(long load) {
     inFlight.add(load);
   }
 
-  void ended(long load) {
+  void onAttemptEnded(long load) {
     inFlight.subtract(load);
   }
 
   /** Whether an attempt that began then was in flight at the last check. */
-  boolean wasChecked(long began) {
-    return began <= checkedAt;
+  boolean beganBeforeLastCheck(long began) {
+    return began <= lastCheckNanos;
   }
 
-  /** Adapts to the confirm of an attempt that has {@link #ended}. */
-  void confirmed(long began, long now, int size, boolean laneWaits) {
-    limit.confirmed(now - began, size, inFlight.get() + Load.of(size), laneWaits || isContended());
-    if (wasChecked(began)) {
-      progressed(began, now);
+  /** Adapts to the confirm of an attempt that has {@link #onAttemptEnded}. */
+  void onAttemptConfirmed(long began, long now, int size, boolean laneWaits) {
+    limit.onConfirm(
+        now - began, size, inFlight.get() + Load.ofOneMessage(size), laneWaits || isContended());
+    if (beganBeforeLastCheck(began)) {
+      recordProgress(began, now);
     }
   }
 
-  private synchronized void progressed(long began, long now) {
-    sinceCheck = new Progress(Math.min(sinceCheck.oldest, began), now);
+  private synchronized void recordProgress(long began, long now) {
+    progressSinceCheck = new Progress(Math.min(progressSinceCheck.oldestAttemptNanos, began), now);
   }
 
-  void failed(int size) {
-    limit.failed(size);
+  void onAttemptFailed(int size) {
+    limit.onAttemptFailed(size);
   }
 
   /** Gives this lane one turn, after those that wait already. */
-  void awaitTurn(LaneFlow lane) {
+  void queueForTurn(LaneFlow lane) {
     waitingLanes.incrementAndGet();
-    turns.add(lane);
+    lanesAwaitingTurn.add(lane);
     planTurns();
   }
 
@@ -129,17 +134,17 @@ public final class ProducerFlow {
    * made room.
    */
   void planTurns() {
-    if (!turns.isEmpty() && hasRoom() && turnsPlanned.compareAndSet(false, true)) {
-      progress.execute(this::giveTurns);
+    if (!lanesAwaitingTurn.isEmpty() && hasRoom() && turnsPlanned.compareAndSet(false, true)) {
+      progressExecutor.execute(this::giveTurns);
     }
   }
 
   private void giveTurns() {
     turnsPlanned.set(false);
     try {
-      for (int i = 0; i < TURNS_AT_ONCE && !turns.isEmpty() && hasRoom(); i++) {
+      for (int i = 0; i < MAX_TURNS_PER_TASK && !lanesAwaitingTurn.isEmpty() && hasRoom(); i++) {
         try {
-          turns.remove().takeTurn();
+          lanesAwaitingTurn.remove().takeTurn();
         } finally {
           waitingLanes.decrementAndGet();
         }
@@ -150,29 +155,29 @@ public final class ProducerFlow {
   }
 
   /** Begins a periodic check; returns the progress since the last one. */
-  public synchronized Progress check(long now) {
-    Progress made = sinceCheck;
-    sinceCheck = Progress.NONE;
-    checkedAt = now;
+  public synchronized Progress takeProgressSinceCheck(long now) {
+    Progress made = progressSinceCheck;
+    progressSinceCheck = Progress.NONE;
+    lastCheckNanos = now;
     return made;
   }
 
-  /** Lowers an unused limit, given the sum of what {@link LaneFlow#age} returned. */
-  public void age(long peak, long periods) {
-    limit.age(peak, periods);
+  /** Lowers an unused limit, given the sum of what {@link LaneFlow#decayUnusedLimit} returned. */
+  public void decayUnusedLimit(long peak, long periods) {
+    limit.decayUnusedLimit(peak, periods);
     planTurns();
   }
 
   /** Whether idle time no longer changes the limit. */
-  public boolean isRested() {
-    return limit.isRested();
+  public boolean isAtIdleLimit() {
+    return limit.isAtIdleLimit();
   }
 
   public long limitMessages() {
-    return limit.messages();
+    return limit.limitMessages();
   }
 
   public long limitBytes() {
-    return limit.bytes();
+    return limit.limitBytes();
   }
 }

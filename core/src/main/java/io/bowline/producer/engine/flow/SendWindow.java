@@ -23,32 +23,32 @@ import java.util.function.LongUnaryOperator;
  */
 public final class SendWindow {
   /** The reserve is the window divided by this number. */
-  private static final int RESERVE_PART = 16;
+  private static final int RESERVE_DIVISOR = 16;
 
   /** How often a waiting thread checks for room: every millisecond. */
   private static final long CHECK_INTERVAL_NANOS = 1_000_000;
 
-  private static final long CLOSED = Long.MIN_VALUE;
+  private static final long CLOSED_BIT = Long.MIN_VALUE;
 
   /** The limit of bytes is asked for again when this many more have entered, or none fit. */
-  private static final int RENEW_BYTES = 256 << 10;
+  private static final int LIMIT_REFRESH_BYTES = 256 << 10;
 
   private final int maxMessages;
-  private final LongSupplier limit;
+  private final LongSupplier maxBytesSupplier;
   private volatile long maxBytes;
 
   /** The limit with the reserve, which is above {@link #maxBytes} after that has fallen. */
-  private volatile long totalBytes;
+  private volatile long effectiveMaxBytes;
 
-  private final int commonMessages;
+  private final int messagesOutsideReserve;
 
-  private final int wakeMessages;
+  private final int wakeThresholdMessages;
 
   /** Indexes into {@link #counts}, in separate cache lines. */
-  private static final int HELD = 16;
+  private static final int HELD_INDEX = 16;
 
-  private static final int GONE = 32;
-  private static final int WAITING = 48;
+  private static final int RELEASED_INDEX = 32;
+  private static final int WAITING_THREADS_INDEX = 48;
 
   /**
    * Three counts: the {@link Load} that has entered, whose sign says whether the window is closed;
@@ -60,7 +60,7 @@ public final class SendWindow {
   private final AtomicInteger reservingTopics = new AtomicInteger();
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
+  private final Condition roomOrClosed = lock.newCondition();
 
   /** The result of asking for room. */
   public enum Entry {
@@ -72,7 +72,7 @@ public final class SendWindow {
     FULL,
     CLOSED;
 
-    public boolean isIn() {
+    public boolean hasEntered() {
       return this == ENTERED || this == RESERVED;
     }
 
@@ -96,11 +96,11 @@ public final class SendWindow {
    */
   public SendWindow(int maxMessages, LongSupplier maxBytes) {
     this.maxMessages = maxMessages;
-    this.limit = maxBytes;
+    this.maxBytesSupplier = maxBytes;
     this.maxBytes = maxBytes.getAsLong();
-    this.totalBytes = this.maxBytes;
-    commonMessages = maxMessages - maxMessages / RESERVE_PART;
-    wakeMessages = commonMessages - Math.max(1, commonMessages / 8);
+    this.effectiveMaxBytes = this.maxBytes;
+    messagesOutsideReserve = maxMessages - maxMessages / RESERVE_DIVISOR;
+    wakeThresholdMessages = messagesOutsideReserve - Math.max(1, messagesOutsideReserve / 8);
   }
 
   /** The current limit of bytes. */
@@ -110,36 +110,36 @@ public final class SendWindow {
 
   /** What stalled topics hold beyond a lower limit must not cost the others their reserve. */
   private void renewLimit() {
-    long most = limit.getAsLong();
-    long before = totalBytes;
+    long most = maxBytesSupplier.getAsLong();
+    long before = effectiveMaxBytes;
     maxBytes = most;
-    totalBytes =
-        before <= most ? most : Math.max(most, Math.min(before, bytes() + most / RESERVE_PART));
+    effectiveMaxBytes =
+        before <= most ? most : Math.max(most, Math.min(before, bytes() + most / RESERVE_DIVISOR));
   }
 
-  private long commonBytes() {
+  private long bytesOutsideReserve() {
     long most = maxBytes();
-    return most - most / RESERVE_PART;
+    return most - most / RESERVE_DIVISOR;
   }
 
-  private long wakeBytes() {
-    long common = commonBytes();
+  private long wakeThresholdBytes() {
+    long common = bytesOutsideReserve();
     return common - common / 8;
   }
 
   /** Enters if there is room now. One message larger than the limit of bytes may enter alone. */
   public Entry tryEnter(WindowShare share, int size) {
-    long load = Load.of(size);
-    long held = counts.get(HELD);
-    if (held >= 0 && Load.bytes(held) % RENEW_BYTES + size >= RENEW_BYTES) {
+    long load = Load.ofOneMessage(size);
+    long held = counts.get(HELD_INDEX);
+    if (held >= 0 && Load.bytes(held) % LIMIT_REFRESH_BYTES + size >= LIMIT_REFRESH_BYTES) {
       renewLimit();
     }
-    while (held >= 0 && fits(held, size, commonMessages, commonBytes())) {
-      if (counts.compareAndSet(HELD, held, held + load)) {
-        share.held.add(load);
+    while (held >= 0 && fitsWithin(held, size, messagesOutsideReserve, bytesOutsideReserve())) {
+      if (counts.compareAndSet(HELD_INDEX, held, held + load)) {
+        share.heldLoad.add(load);
         return Entry.ENTERED;
       }
-      held = counts.get(HELD);
+      held = counts.get(HELD_INDEX);
     }
     return tryEnterExactly(share, size);
   }
@@ -155,42 +155,42 @@ public final class SendWindow {
       long held;
       long after;
       do {
-        held = counts.addAndGet(HELD, -counts.getAndSet(GONE, 0));
+        held = counts.addAndGet(HELD_INDEX, -counts.getAndSet(RELEASED_INDEX, 0));
         after = held;
         for (count = 0; held >= 0 && count < all.size(); count++) {
           int size = all.get(count).size();
-          if (!fits(after, size, commonMessages, commonBytes())) {
+          if (!fitsWithin(after, size, messagesOutsideReserve, bytesOutsideReserve())) {
             break;
           }
-          after += Load.of(size);
+          after += Load.ofOneMessage(size);
         }
-      } while (count > 0 && !counts.compareAndSet(HELD, held, after));
+      } while (count > 0 && !counts.compareAndSet(HELD_INDEX, held, after));
     } finally {
       lock.unlock();
     }
     for (Entrant one : all.subList(0, count)) {
-      one.share().held.add(Load.of(one.size()));
+      one.share().heldLoad.add(Load.ofOneMessage(one.size()));
     }
     return count;
   }
 
   /** Subtracts what has left; refuses only if there was no room at one moment after that. */
   private Entry tryEnterExactly(WindowShare share, int size) {
-    long load = Load.of(size);
+    long load = Load.ofOneMessage(size);
     renewLimit();
     lock.lock();
     try {
       while (true) {
-        long held = counts.addAndGet(HELD, -counts.getAndSet(GONE, 0));
-        Entry entry = entry(held, share, size);
-        if (entry.isIn() && counts.compareAndSet(HELD, held, held + load)) {
-          share.held.add(load);
+        long held = counts.addAndGet(HELD_INDEX, -counts.getAndSet(RELEASED_INDEX, 0));
+        Entry entry = decideEntry(held, share, size);
+        if (entry.hasEntered() && counts.compareAndSet(HELD_INDEX, held, held + load)) {
+          share.heldLoad.add(load);
           if (entry == Entry.RESERVED && share.reservedByTopic.getAndAdd(load) == 0) {
             reservingTopics.incrementAndGet();
           }
           return entry;
         }
-        if (!entry.isIn() && counts.get(GONE) == 0) { // the held load only grows
+        if (!entry.hasEntered() && counts.get(RELEASED_INDEX) == 0) { // the held load only grows
           return entry;
         }
       }
@@ -199,27 +199,27 @@ public final class SendWindow {
     }
   }
 
-  private Entry entry(long held, WindowShare share, int size) {
+  private Entry decideEntry(long held, WindowShare share, int size) {
     if (held < 0) {
       return Entry.CLOSED;
     }
-    if (fits(held, size, commonMessages, commonBytes())) {
+    if (fitsWithin(held, size, messagesOutsideReserve, bytesOutsideReserve())) {
       return Entry.ENTERED;
     }
-    long total = totalBytes;
-    if (!fits(held, size, maxMessages, total)) {
+    long total = effectiveMaxBytes;
+    if (!fitsWithin(held, size, maxMessages, total)) {
       return Entry.FULL;
     }
     boolean byMessages =
-        Load.messages(held) < commonMessages
+        Load.messages(held) < messagesOutsideReserve
             || mayReserve(share, Load::messages, maxMessages, held, size);
     boolean byBytes =
-        Load.bytes(held) + size <= commonBytes()
+        Load.bytes(held) + size <= bytesOutsideReserve()
             || mayReserve(share, Load::bytes, total, held, size);
     return byMessages && byBytes ? Entry.RESERVED : Entry.SHARE_FULL;
   }
 
-  private static boolean fits(long held, int size, int mostMessages, long mostBytes) {
+  private static boolean fitsWithin(long held, int size, int mostMessages, long mostBytes) {
     long messages = Load.messages(held);
     return messages == 0 || (messages < mostMessages && Load.bytes(held) + size <= mostBytes);
   }
@@ -228,9 +228,9 @@ public final class SendWindow {
   private boolean mayReserve(
       WindowShare share, LongUnaryOperator unit, long most, long held, int size) {
     long free = most - unit.applyAsLong(held);
-    long wanted = unit.applyAsLong(Load.of(size));
+    long wanted = unit.applyAsLong(Load.ofOneMessage(size));
     long ofTopic = unit.applyAsLong(share.reservedByTopic.get());
-    return unit.applyAsLong(share.held.get()) <= Math.min(most / share.lanes, free) / 2
+    return unit.applyAsLong(share.heldLoad.get()) <= Math.min(most / share.topicLaneCount, free) / 2
         && (ofTopic == 0
             || ofTopic + wanted <= (free - wanted) / Math.max(1, reservingTopics.get()));
   }
@@ -241,16 +241,16 @@ public final class SendWindow {
     lock.lockInterruptibly();
     try {
       // Before checking for room: a leaving thread reads in the opposite order.
-      counts.incrementAndGet(WAITING);
+      counts.incrementAndGet(WAITING_THREADS_INDEX);
       Entry entry = tryEnter(share, size);
       while (entry.isFull() && left > 0) {
         long slept = Math.min(left, CHECK_INTERVAL_NANOS);
-        left -= slept - changed.awaitNanos(slept); // negative if this thread woke late
+        left -= slept - roomOrClosed.awaitNanos(slept); // negative if this thread woke late
         entry = tryEnter(share, size);
       }
       return entry;
     } finally {
-      counts.decrementAndGet(WAITING);
+      counts.decrementAndGet(WAITING_THREADS_INDEX);
       lock.unlock();
     }
   }
@@ -262,16 +262,18 @@ public final class SendWindow {
    * @param reserved whether it entered as {@link Entry#RESERVED}
    */
   public void leave(WindowShare share, int size, boolean reserved) {
-    long load = Load.of(size);
-    share.held.subtract(load);
+    long load = Load.ofOneMessage(size);
+    share.heldLoad.subtract(load);
     if (reserved && share.reservedByTopic.addAndGet(-load) == 0) {
       reservingTopics.decrementAndGet();
     }
-    counts.addAndGet(GONE, load);
-    if (counts.get(WAITING) > 0) {
-      long now = unresolved();
-      if (now <= 0 || (Load.messages(now) <= wakeMessages && Load.bytes(now) <= wakeBytes())) {
-        wake();
+    counts.addAndGet(RELEASED_INDEX, load);
+    if (counts.get(WAITING_THREADS_INDEX) > 0) {
+      long now = inFlightLoad();
+      if (now <= 0
+          || (Load.messages(now) <= wakeThresholdMessages
+              && Load.bytes(now) <= wakeThresholdBytes())) {
+        wakeWaitingThreads();
       }
     }
   }
@@ -280,15 +282,15 @@ public final class SendWindow {
    * What is in flight. While another thread subtracts what has left, it may be too high for a
    * moment.
    */
-  private long unresolved() {
-    long held = counts.get(HELD) & ~CLOSED; // read first, to err on the high side
-    return held - counts.get(GONE);
+  private long inFlightLoad() {
+    long held = counts.get(HELD_INDEX) & ~CLOSED_BIT; // read first, to err on the high side
+    return held - counts.get(RELEASED_INDEX);
   }
 
-  private void wake() {
+  private void wakeWaitingThreads() {
     lock.lock();
     try {
-      changed.signalAll();
+      roomOrClosed.signalAll();
     } finally {
       lock.unlock();
     }
@@ -296,25 +298,25 @@ public final class SendWindow {
 
   /** Rejects everything from now on. */
   public void close() {
-    counts.getAndUpdate(HELD, now -> now | CLOSED);
-    wake();
+    counts.getAndUpdate(HELD_INDEX, now -> now | CLOSED_BIT);
+    wakeWaitingThreads();
   }
 
-  public boolean closed() {
-    return counts.get(HELD) < 0;
+  public boolean isClosed() {
+    return counts.get(HELD_INDEX) < 0;
   }
 
   public int messages() {
-    return (int) Load.messages(unresolved());
+    return (int) Load.messages(inFlightLoad());
   }
 
   public long bytes() {
-    return Load.bytes(unresolved());
+    return Load.bytes(inFlightLoad());
   }
 
   /** About what the sends take, with their objects. */
   public long heapBytes() {
-    long load = Math.max(0, unresolved());
+    long load = Math.max(0, inFlightLoad());
     return Load.bytes(load) + Load.messages(load) * MemoryBudget.MESSAGE_OVERHEAD_BYTES;
   }
 
@@ -325,15 +327,15 @@ public final class SendWindow {
     long left = SteadyClock.nanos(longest);
     lock.lock();
     try {
-      counts.incrementAndGet(WAITING);
+      counts.incrementAndGet(WAITING_THREADS_INDEX);
       while (messages() > 0 && left > 0) {
         long slept = Math.min(left, CHECK_INTERVAL_NANOS);
-        left -= slept - changed.awaitNanos(slept);
+        left -= slept - roomOrClosed.awaitNanos(slept);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } finally {
-      counts.decrementAndGet(WAITING);
+      counts.decrementAndGet(WAITING_THREADS_INDEX);
       lock.unlock();
     }
     return messages() == 0;

@@ -4,20 +4,20 @@ package io.bowline.producer.engine.flow;
 /** A limit of messages, and of the bytes of their bodies. */
 public record Window(int messages, long bytes) {
   /** The largest limit of messages that fits into a {@link Load}. */
-  static final int MOST_MESSAGES = (1 << 23) - 1;
+  static final int MAX_MESSAGES = (1 << 23) - 1;
 
   /** The largest limit of bytes: half a tebibyte, since one body of 2 GiB may be added on top. */
-  static final long MOST_BYTES = 1L << 39;
+  static final long MAX_BYTES = 1L << 39;
 
   public Window {
     if (messages < 1 || bytes < 1) {
       throw new IllegalArgumentException(
           "A window holds at least 1 message and 1 byte, but it was " + messages + " and " + bytes);
     }
-    if (messages > MOST_MESSAGES || bytes > MOST_BYTES) {
+    if (messages > MAX_MESSAGES || bytes > MAX_BYTES) {
       throw new IllegalArgumentException(
           "A window holds at most %s messages and %s bytes, but it was %s and %s"
-              .formatted(MOST_MESSAGES, MOST_BYTES, messages, bytes));
+              .formatted(MAX_MESSAGES, MAX_BYTES, messages, bytes));
     }
   }
 }

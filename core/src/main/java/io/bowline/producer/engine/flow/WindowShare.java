@@ -8,40 +8,40 @@ public final class WindowShare {
   private final int lane;
 
   /** How many lanes its topic has. */
-  volatile int lanes;
+  volatile int topicLaneCount;
 
-  final LoadCounter held = new LoadCounter();
+  final LoadCounter heldLoad = new LoadCounter();
 
   /** What all lanes of the topic hold of the window's reserve. */
   final AtomicLong reservedByTopic;
 
-  private WindowShare(int lane, int lanes, AtomicLong reservedByTopic) {
+  private WindowShare(int lane, int topicLaneCount, AtomicLong reservedByTopic) {
     this.lane = lane;
-    this.lanes = lanes;
+    this.topicLaneCount = topicLaneCount;
     this.reservedByTopic = reservedByTopic;
   }
 
-  /** The share of lane 0 of a new topic, which has one lane until {@link #topicHas}. */
+  /** The share of lane 0 of a new topic, which has one lane until {@link #setTopicLaneCount}. */
   public static WindowShare ofFirstLane() {
     return new WindowShare(0, 1, new AtomicLong());
   }
 
   /** The share of another lane of this topic. */
   public WindowShare ofLane(int other) {
-    return new WindowShare(other, lanes, reservedByTopic);
+    return new WindowShare(other, topicLaneCount, reservedByTopic);
   }
 
-  public void topicHas(int count) {
-    lanes = count;
+  public void setTopicLaneCount(int count) {
+    topicLaneCount = count;
   }
 
   public boolean isEmpty() {
-    return held.get() == 0;
+    return heldLoad.get() == 0;
   }
 
   /** Describes what the lane holds, for the message of a rejection. */
   public String describe() {
-    long load = held.get();
+    long load = heldLoad.get();
     return "lane %s of this topic holds %s messages and %s bytes"
         .formatted(lane, Load.messages(load), Load.bytes(load));
   }

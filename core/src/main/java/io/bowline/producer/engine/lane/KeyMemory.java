@@ -17,24 +17,24 @@ public final class KeyMemory {
    * Each round of trimming checks the keys divided by this number, and the same fraction of the
    * limit is kept free.
    */
-  static final int PARTS = 8;
+  static final int TRIM_DIVISOR = 8;
 
   /** About what the entry, the queue and the string of a key take, besides its characters. */
   private static final int OVERHEAD_BYTES = 176;
 
-  private final LongSupplier limit;
-  private final Queue<Runnable> lanes = new ConcurrentLinkedQueue<>();
+  private final LongSupplier maxBytes;
+  private final Queue<Runnable> evictionTasks = new ConcurrentLinkedQueue<>();
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicBoolean trimming = new AtomicBoolean();
-  private volatile long trimAt;
+  private volatile long nextTrimAtBytes;
 
-  public KeyMemory(LongSupplier limit) {
-    this.limit = limit;
+  public KeyMemory(LongSupplier maxBytes) {
+    this.maxBytes = maxBytes;
   }
 
   /** Adds a lane, by a task that makes it forget some keys. The task must not wait for a lock. */
   void addLane(Runnable forgetSome) {
-    lanes.add(forgetSome);
+    evictionTasks.add(forgetSome);
   }
 
   /** What the remembered keys take. */
@@ -55,17 +55,17 @@ public final class KeyMemory {
   }
 
   /** Makes room for further keys, if that is due. Keys with unresolved sends always stay. */
-  void trim() {
-    if (bytes() < trimAt || !trimming.compareAndSet(false, true)) {
+  void trimIfDue() {
+    if (bytes() < nextTrimAtBytes || !trimming.compareAndSet(false, true)) {
       return;
     }
     try {
-      long most = limit.getAsLong();
-      long step = most / PARTS;
-      for (int round = 0; round < 2 * PARTS && bytes() > most - step; round++) {
-        lanes.forEach(Runnable::run);
+      long most = maxBytes.getAsLong();
+      long step = most / TRIM_DIVISOR;
+      for (int round = 0; round < 2 * TRIM_DIVISOR && bytes() > most - step; round++) {
+        evictionTasks.forEach(Runnable::run);
       }
-      trimAt = bytes() + step;
+      nextTrimAtBytes = bytes() + step;
     } finally {
       trimming.set(false);
     }

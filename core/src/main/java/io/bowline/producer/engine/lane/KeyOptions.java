@@ -5,6 +5,6 @@ package io.bowline.producer.engine.lane;
  * The rules for all keys of a producer.
  *
  * @param maxInFlight how many messages of a key may be in flight
- * @param assigned whether a store assigns their numbers; otherwise each queue counts
+ * @param storeAssignsNumbers whether a store assigns their numbers; otherwise each queue counts
  */
-record KeyOptions(int maxInFlight, boolean assigned) {}
+record KeyOptions(int maxInFlight, boolean storeAssignsNumbers) {}

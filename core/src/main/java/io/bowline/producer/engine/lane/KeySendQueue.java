@@ -19,53 +19,53 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeySendQueue {
   /** The most ranges of voided numbers that are kept; beyond that the oldest are dropped. */
-  static final int MAX_VOIDED = 64;
+  static final int MAX_VOIDED_RANGES = 64;
 
   private static final AtomicIntegerFieldUpdater<KeySendQueue> UNHANDLED_FAILURES =
       AtomicIntegerFieldUpdater.newUpdater(KeySendQueue.class, "unhandledFailures");
 
-  private final KeyOptions rules;
+  private final KeyOptions options;
 
   /**
-   * The messages that wait for their first attempt, linked by {@link LaneSend#next}; bounded by the
-   * window.
+   * The messages that wait for their first attempt, linked by {@link LaneSend#nextInQueue}; bounded
+   * by the window.
    */
   private @Nullable LaneSend firstWaiting;
 
   private @Nullable LaneSend lastWaiting;
 
   /** The messages that failed and wait for a retry. */
-  private @Nullable Deque<LaneSend> failed;
+  private @Nullable Deque<LaneSend> failedSends;
 
-  private @Nullable Deque<Voided> voided;
+  private @Nullable Deque<Voided> voidedRanges;
   private int inFlight;
   private volatile int unhandledFailures;
-  private long backOff;
+  private long backoffNanos;
   private boolean resendPlanned;
 
   /** Whether the back-off of the failed messages is over, and they are in order. */
   private boolean resending;
 
-  private long last;
+  private long lastNumber;
   private long highestConfirmed;
 
   /**
    * Until this number or a later one is confirmed, messages are marked as the first of their key,
    * so that consumers expect no earlier ones.
    */
-  private long startsAt = 1;
+  private long markFirstUntilNumber = 1;
 
   /** Whether the key was used since {@link KeySendQueues} last checked. */
-  boolean used;
+  boolean recentlyUsed;
 
   /** Whether the lane counts this queue as waiting for results. */
   boolean awaitsAnswers;
 
   /** Whether this key has an entry in the {@link WaitQueue} of its lane. */
-  boolean queued;
+  boolean inWaitQueue;
 
   /** Whether a message failed until its deadline, and none was confirmed since. */
-  boolean stuck;
+  boolean failedUntilDeadline;
 
   /** Whether the lane of the key cannot be computed from its text. */
   boolean binaryKey;
@@ -76,18 +76,18 @@ final class KeySendQueue {
   private record Voided(long from, long to) {}
 
   /** A queue whose numbers continue after {@code last}. */
-  KeySendQueue(long last, KeyOptions rules) {
-    this.last = last;
-    this.rules = rules;
+  KeySendQueue(long lastNumber, KeyOptions options) {
+    this.lastNumber = lastNumber;
+    this.options = options;
   }
 
   /** The numbers of an idle queue, for another lane: timers of this one may still refer to it. */
   KeySendQueue copy() {
-    KeySendQueue copy = new KeySendQueue(last, rules);
+    KeySendQueue copy = new KeySendQueue(lastNumber, options);
     copy.highestConfirmed = highestConfirmed;
-    copy.startsAt = startsAt;
-    copy.voided = voided == null ? null : new ArrayDeque<>(voided);
-    copy.used = used;
+    copy.markFirstUntilNumber = markFirstUntilNumber;
+    copy.voidedRanges = voidedRanges == null ? null : new ArrayDeque<>(voidedRanges);
+    copy.recentlyUsed = recentlyUsed;
     return copy;
   }
 
@@ -97,12 +97,12 @@ final class KeySendQueue {
    */
   boolean isNumberTooLow(LaneSend send) {
     LaneSend ahead = lastWaiting;
-    long before = ahead == null || ahead.again ? last : ahead.number;
-    return rules.assigned() && !send.again && send.number <= before;
+    long before = ahead == null || ahead.isResend ? lastNumber : ahead.keySequence;
+    return options.storeAssignsNumbers() && !send.isResend && send.keySequence <= before;
   }
 
   /** Adds a message: true if it may start, and then counts as in flight; false if it waits. */
-  boolean admit(LaneSend send) {
+  boolean startOrEnqueue(LaneSend send) {
     if (mayBegin() && hasNothingWaiting()) {
       waitedInARow = 0;
       inFlight++;
@@ -117,7 +117,7 @@ final class KeySendQueue {
     if (lastWaiting == null) {
       firstWaiting = send;
     } else {
-      lastWaiting.next = send;
+      lastWaiting.nextInQueue = send;
     }
     lastWaiting = send;
   }
@@ -128,8 +128,8 @@ final class KeySendQueue {
    * the key.
    */
   @Nullable LaneSend peek() {
-    if (failed != null) {
-      return resending && unhandledFailures == 0 ? failed.peek() : null;
+    if (failedSends != null) {
+      return resending && unhandledFailures == 0 ? failedSends.peek() : null;
     }
     return mayBegin() ? firstWaiting : null;
   }
@@ -140,11 +140,11 @@ final class KeySendQueue {
     if (next == null) {
       return null;
     }
-    if (failed != null) {
+    if (failedSends != null) {
       removeFailed(next);
     } else {
-      firstWaiting = next.next;
-      next.next = null;
+      firstWaiting = next.nextInQueue;
+      next.nextInQueue = null;
       if (firstWaiting == null) {
         lastWaiting = null;
       }
@@ -155,21 +155,21 @@ final class KeySendQueue {
 
   private boolean mayBegin() {
     return unhandledFailures == 0
-        && failed == null
-        && (inFlight == 0 || (inFlight < rules.maxInFlight() && highestConfirmed > 0));
+        && failedSends == null
+        && (inFlight == 0 || (inFlight < options.maxInFlight() && highestConfirmed > 0));
   }
 
   /**
    * Assigns the next number to a message that starts, or keeps the one that a store assigned to it.
    */
   void assignNumber(LaneSend send) {
-    KeyNumber number = send.again ? numberResend(send.number) : numberNewSend(send);
+    KeyNumber number = send.isResend ? numberResend(send.keySequence) : numberNewSend(send);
     send.keyNumber = number;
-    send.number = number.sequence();
+    send.keySequence = number.sequence();
   }
 
   private KeyNumber numberNewSend(LaneSend send) {
-    return rules.assigned() ? continueAt(send.number) : nextNumber();
+    return options.storeAssignsNumbers() ? continueAt(send.keySequence) : nextNumber();
   }
 
   /**
@@ -177,16 +177,16 @@ final class KeySendQueue {
    * marked as first ones of the key, since this message may be the first that consumers see.
    */
   private KeyNumber numberResend(long number) {
-    startsAt = Math.max(startsAt, last + 1);
+    markFirstUntilNumber = Math.max(markFirstUntilNumber, lastNumber + 1);
     return new KeyNumber(number, 0, true);
   }
 
   /** Gives up a message that counted as in flight but was never sent. */
   void discardUnsent(LaneSend send) {
     recordResult();
-    if (rules.assigned() && !send.again && send.place == null) {
-      continueAt(send.number);
-      voidNumber(send.number);
+    if (options.storeAssignsNumbers() && !send.isResend && send.placeInRun == null) {
+      continueAt(send.keySequence);
+      voidNumber(send.keySequence);
     }
   }
 
@@ -195,21 +195,21 @@ final class KeySendQueue {
    * source, or to none: consumers must not expect them, and none of them is voided.
    */
   KeyNumber continueAt(long assigned) {
-    if (assigned != last + 1) {
-      startsAt = assigned;
-      voided = null;
+    if (assigned != lastNumber + 1) {
+      markFirstUntilNumber = assigned;
+      voidedRanges = null;
     }
-    last = assigned - 1;
+    lastNumber = assigned - 1;
     return nextNumber();
   }
 
   KeyNumber nextNumber() {
-    last++;
-    boolean first = highestConfirmed < startsAt;
-    Voided oldest = voided == null ? null : voided.peek();
+    lastNumber++;
+    boolean first = highestConfirmed < markFirstUntilNumber;
+    Voided oldest = voidedRanges == null ? null : voidedRanges.peek();
     return oldest == null
-        ? new KeyNumber(last, 0, first)
-        : new KeyNumber(last, oldest.to - oldest.from + 1, oldest.to, first);
+        ? new KeyNumber(lastNumber, 0, first)
+        : new KeyNumber(lastNumber, oldest.to - oldest.from + 1, oldest.to, first);
   }
 
   /**
@@ -225,7 +225,7 @@ final class KeySendQueue {
   }
 
   boolean isPipelined() {
-    return rules.maxInFlight() > 1;
+    return options.maxInFlight() > 1;
   }
 
   /** Records that one message in flight has its result. */
@@ -235,18 +235,18 @@ final class KeySendQueue {
 
   /** Adds a failed message, which is to be resent after this many nanoseconds. */
   void addFailed(LaneSend send, long delay) {
-    if (failed == null) {
-      failed = new ArrayDeque<>(2);
+    if (failedSends == null) {
+      failedSends = new ArrayDeque<>(2);
     }
-    failed.add(send);
+    failedSends.add(send);
     resending = false;
-    backOff = Math.max(backOff, delay);
+    backoffNanos = Math.max(backoffNanos, delay);
   }
 
   /** A failed message no longer waits for its retry. */
   void removeFailed(LaneSend send) {
-    if (failed != null && failed.remove(send) && failed.isEmpty()) {
-      failed = null;
+    if (failedSends != null && failedSends.remove(send) && failedSends.isEmpty()) {
+      failedSends = null;
     }
   }
 
@@ -255,11 +255,11 @@ final class KeySendQueue {
    * planned already.
    */
   long planResend() {
-    if (failed == null || inFlight > 0 || resendPlanned || resending) {
+    if (failedSends == null || inFlight > 0 || resendPlanned || resending) {
       return -1;
     }
     resendPlanned = true;
-    return backOff;
+    return backoffNanos;
   }
 
   /**
@@ -267,11 +267,11 @@ final class KeySendQueue {
    */
   void endBackOff() {
     resendPlanned = false;
-    if (failed != null && inFlight == 0) {
-      List<LaneSend> again = new ArrayList<>(failed);
-      again.sort(Comparator.comparingLong(send -> send.number));
-      failed = new ArrayDeque<>(again);
-      backOff = 0;
+    if (failedSends != null && inFlight == 0) {
+      List<LaneSend> again = new ArrayList<>(failedSends);
+      again.sort(Comparator.comparingLong(send -> send.keySequence));
+      failedSends = new ArrayDeque<>(again);
+      backoffNanos = 0;
       resending = true;
     }
   }
@@ -281,15 +281,15 @@ final class KeySendQueue {
    * broken.
    */
   boolean recordConfirm(KeyNumber number) {
-    if (voided != null && number.voided() > 0) {
-      forgetAnnounced(voided, number);
+    if (voidedRanges != null && number.voided() > 0) {
+      forgetAnnounced(voidedRanges, number);
     }
     return recordConfirm(number.sequence());
   }
 
   /** Records a confirmed number that names no voided ones; whether it was overtaken. */
   boolean recordConfirm(long number) {
-    stuck = false;
+    failedUntilDeadline = false;
     boolean overtaken = number < highestConfirmed;
     highestConfirmed = Math.max(highestConfirmed, number);
     return overtaken;
@@ -305,7 +305,7 @@ final class KeySendQueue {
       }
     }
     if (ranges.isEmpty()) {
-      voided = null;
+      voidedRanges = null;
     }
   }
 
@@ -314,15 +314,16 @@ final class KeySendQueue {
    * assigned it.
    */
   void releaseNumber(LaneSend send, Outcome outcome) {
-    if (send.again) {
+    if (send.isResend) {
       return; // its number was sent before and may have arrived
     }
-    if (rules.assigned() && send.place != null) {
-      last = Math.min(last, send.number - 1); // it comes again, with the rest of its run
-    } else if (outcome == Outcome.REJECTED && !rules.assigned()) {
-      takeBack(send.number);
+    if (options.storeAssignsNumbers() && send.placeInRun != null) {
+      lastNumber =
+          Math.min(lastNumber, send.keySequence - 1); // it comes again, with the rest of its run
+    } else if (outcome == Outcome.REJECTED && !options.storeAssignsNumbers()) {
+      takeBackNumber(send.keySequence);
     } else {
-      voidNumber(send.number);
+      voidNumber(send.keySequence);
     }
   }
 
@@ -330,9 +331,9 @@ final class KeySendQueue {
    * Takes back a number that never reached the broker: the next message gets it, if it is the last
    * one.
    */
-  void takeBack(long number) {
-    if (number == last) {
-      last--;
+  void takeBackNumber(long number) {
+    if (number == lastNumber) {
+      lastNumber--;
     } else {
       voidNumber(number);
     }
@@ -340,31 +341,31 @@ final class KeySendQueue {
 
   /** Declares a number void, in a later message. */
   void voidNumber(long number) {
-    if (voided == null) {
-      voided = new ArrayDeque<>(2);
+    if (voidedRanges == null) {
+      voidedRanges = new ArrayDeque<>(2);
     }
-    Voided before = voided.peekLast();
+    Voided before = voidedRanges.peekLast();
     if (before != null && before.to == number - 1) {
-      voided.pollLast();
-      voided.add(new Voided(before.from, number));
+      voidedRanges.pollLast();
+      voidedRanges.add(new Voided(before.from, number));
     } else {
-      voided.add(new Voided(number, number));
+      voidedRanges.add(new Voided(number, number));
     }
-    if (voided.size() > MAX_VOIDED) {
-      voided.poll();
+    if (voidedRanges.size() > MAX_VOIDED_RANGES) {
+      voidedRanges.poll();
     }
   }
 
   boolean isIdle() {
-    return inFlight == 0 && !queued && hasNothingWaiting();
+    return inFlight == 0 && !inWaitQueue && hasNothingWaiting();
   }
 
   /** Whether nothing else of the key waits, so that a result starts nothing. */
   boolean hasNothingWaiting() {
-    return firstWaiting == null && failed == null && unhandledFailures == 0;
+    return firstWaiting == null && failedSends == null && unhandledFailures == 0;
   }
 
-  long last() {
-    return rules.assigned() ? 0 : last;
+  long lastCountedNumber() {
+    return options.storeAssignsNumbers() ? 0 : lastNumber;
   }
 }

@@ -14,36 +14,37 @@ import java.util.stream.Stream;
  * the lock of its lane.
  */
 final class KeySendQueues {
-  private Map<String, KeySendQueue> queues = new LinkedHashMap<>();
-  private int mostKeys;
+  private Map<String, KeySendQueue> queuesByKey = new LinkedHashMap<>();
+  private int peakKeyCount;
   private final KeyMemory memory;
-  private final KeyOptions rules;
-  private long highestForgotten;
+  private final KeyOptions options;
+  private long highestForgottenNumber;
 
   /** The keys of a topic on their way to their lanes among a new number. */
   static final class Moving {
-    private final List<Map<String, KeySendQueue>> byLane;
-    private long highestForgotten;
+    private final List<Map<String, KeySendQueue>> queuesByNewLane;
+    private long highestForgottenNumber;
 
     Moving(int lanes) {
-      byLane = Stream.<Map<String, KeySendQueue>>generate(LinkedHashMap::new).limit(lanes).toList();
+      queuesByNewLane =
+          Stream.<Map<String, KeySendQueue>>generate(LinkedHashMap::new).limit(lanes).toList();
     }
   }
 
-  KeySendQueues(KeyMemory memory, KeyOptions rules) {
+  KeySendQueues(KeyMemory memory, KeyOptions options) {
     this.memory = memory;
-    this.rules = rules;
+    this.options = options;
   }
 
   KeySendQueue getOrCreate(String key) {
-    KeySendQueue queue = queues.get(key);
+    KeySendQueue queue = queuesByKey.get(key);
     if (queue != null) {
-      queue.used = true;
+      queue.recentlyUsed = true;
       return queue;
     }
-    memory.trim();
-    queue = new KeySendQueue(highestForgotten, rules);
-    queues.put(key, queue);
+    memory.trimIfDue();
+    queue = new KeySendQueue(highestForgottenNumber, options);
+    queuesByKey.put(key, queue);
     memory.add(key);
     return queue;
   }
@@ -52,64 +53,67 @@ final class KeySendQueues {
    * Checks the first part of the queues, and forgets those that are idle and were not used since
    * their last check (second chance). Least recently used would reorder the map for every message.
    */
-  void forgetSome() {
-    mostKeys = Math.max(mostKeys, queues.size());
-    for (int left = queues.size(); left > 0; left -= KeyMemory.PARTS) {
-      Map.Entry<String, KeySendQueue> first = queues.entrySet().iterator().next();
+  void evictSomeIdleKeys() {
+    peakKeyCount = Math.max(peakKeyCount, queuesByKey.size());
+    for (int left = queuesByKey.size(); left > 0; left -= KeyMemory.TRIM_DIVISOR) {
+      Map.Entry<String, KeySendQueue> first = queuesByKey.entrySet().iterator().next();
       String key = first.getKey();
       KeySendQueue queue = first.getValue();
-      queues.remove(key);
-      if (queue.isIdle() && !queue.used) {
-        highestForgotten = Math.max(highestForgotten, queue.last());
+      queuesByKey.remove(key);
+      if (queue.isIdle() && !queue.recentlyUsed) {
+        highestForgottenNumber = Math.max(highestForgottenNumber, queue.lastCountedNumber());
         memory.remove(key);
       } else {
-        queue.used &= !queue.isIdle();
-        queues.put(key, queue);
+        queue.recentlyUsed &= !queue.isIdle();
+        queuesByKey.put(key, queue);
       }
     }
-    if (queues.size() < mostKeys / 4) { // the table of a map never shrinks
-      queues = new LinkedHashMap<>(queues);
-      mostKeys = 0;
+    if (queuesByKey.size() < peakKeyCount / 4) { // the table of a map never shrinks
+      queuesByKey = new LinkedHashMap<>(queuesByKey);
+      peakKeyCount = 0;
     }
   }
 
   /** Gives up the keys that belong to other lanes than this one; all must be idle. */
-  void moveOut(int lane, Moving moving) {
-    for (var all = queues.entrySet().iterator(); all.hasNext(); ) {
+  void moveOutKeysOfOtherLanes(int lane, Moving moving) {
+    for (var all = queuesByKey.entrySet().iterator(); all.hasNext(); ) {
       Map.Entry<String, KeySendQueue> entry = all.next();
       KeySendQueue queue = entry.getValue();
-      int to = Lanes.of(entry.getKey(), moving.byLane.size());
+      int to = Lanes.of(entry.getKey(), moving.queuesByNewLane.size());
       if (queue.binaryKey) {
-        highestForgotten = Math.max(highestForgotten, queue.last());
+        highestForgottenNumber = Math.max(highestForgottenNumber, queue.lastCountedNumber());
         memory.remove(entry.getKey());
         all.remove();
       } else if (to != lane) {
-        moving.byLane.get(to).merge(entry.getKey(), queue.copy(), KeySendQueues::withHigherNumber);
+        moving
+            .queuesByNewLane
+            .get(to)
+            .merge(entry.getKey(), queue.copy(), KeySendQueues::withHigherNumber);
         memory.remove(entry.getKey());
         all.remove();
       }
     }
-    moving.highestForgotten = Math.max(moving.highestForgotten, highestForgotten);
+    moving.highestForgottenNumber = Math.max(moving.highestForgottenNumber, highestForgottenNumber);
   }
 
   /** Takes the keys of this lane, after all lanes have given up theirs. */
-  void moveIn(int lane, Moving moving) {
+  void moveInOwnKeys(int lane, Moving moving) {
     // A send to another topic may have made this lane forget keys since it gave up the others.
-    highestForgotten = Math.max(highestForgotten, moving.highestForgotten);
-    for (Map.Entry<String, KeySendQueue> moved : moving.byLane.get(lane).entrySet()) {
-      if (!queues.containsKey(moved.getKey())) {
+    highestForgottenNumber = Math.max(highestForgottenNumber, moving.highestForgottenNumber);
+    for (Map.Entry<String, KeySendQueue> moved : moving.queuesByNewLane.get(lane).entrySet()) {
+      if (!queuesByKey.containsKey(moved.getKey())) {
         memory.add(moved.getKey());
       }
-      queues.merge(moved.getKey(), moved.getValue(), KeySendQueues::withHigherNumber);
+      queuesByKey.merge(moved.getKey(), moved.getValue(), KeySendQueues::withHigherNumber);
     }
   }
 
   /** A key has two queues only if its topic was created again with fewer lanes. */
   private static KeySendQueue withHigherNumber(KeySendQueue one, KeySendQueue other) {
-    return one.last() > other.last() ? one : other;
+    return one.lastCountedNumber() > other.lastCountedNumber() ? one : other;
   }
 
   boolean arePipelined() {
-    return rules.maxInFlight() > 1;
+    return options.maxInFlight() > 1;
   }
 }

@@ -19,17 +19,17 @@ final class LaneChain {
    * The most ranges of voided numbers that wait to be announced; beyond that the sequence starts
    * anew.
    */
-  static final int MAX_VOIDED = 1_024;
+  static final int MAX_VOIDED_RANGES = 1_024;
 
   private final int lane;
   private final long previousEpoch;
 
-  private final UnconfirmedNumbers open = new UnconfirmedNumbers();
+  private final UnconfirmedNumbers unconfirmedNumbers = new UnconfirmedNumbers();
 
   /** The numbers of messages that were given up, until a confirmed message has announced them. */
-  private final NumberSet voided = new NumberSet();
+  private final NumberSet voidedNumbers = new NumberSet();
 
-  private long opens = 1;
+  private long unannouncedStartNumber = 1;
 
   /**
    * Starts a sequence at number 1.
@@ -43,37 +43,37 @@ final class LaneChain {
 
   /** Assigns the next number to a message. */
   LaneNumber assignNumber(LaneSend send) {
-    long number = open.last() + 1;
+    long number = unconfirmedNumbers.lastAssigned() + 1;
     long notPromised = firstUnpromised(number);
     LaneNumber given = toLaneNumber(number, number - notPromised, voidedToAnnounce());
     send.laneSequence = number;
-    open.add(number, send, opens != 0 || !voided.isEmpty());
+    unconfirmedNumbers.add(number, send, unannouncedStartNumber != 0 || !voidedNumbers.isEmpty());
     return given;
   }
 
   /** The numbers for a watermark, which are those of the next message; null before the first. */
   @Nullable LaneNumber watermark() {
-    long number = open.last() + 1;
+    long number = unconfirmedNumbers.lastAssigned() + 1;
     return number == 1
         ? null
         : toLaneNumber(number, number - firstUnpromised(number), voidedToAnnounce());
   }
 
   private LaneNumber toLaneNumber(long number, long open, List<Range> announced) {
-    long before = opens == 0 ? LaneNumber.NOT_KNOWN : previousEpoch;
-    return new LaneNumber(lane, number, open, announced, opens, before);
+    long before = unannouncedStartNumber == 0 ? LaneNumber.NOT_KNOWN : previousEpoch;
+    return new LaneNumber(lane, number, open, announced, unannouncedStartNumber, before);
   }
 
   /** The first number that has no outcome, or is voided and does not fit into one message. */
   private long firstUnpromised(long next) {
-    long first = Math.min(next, open.first());
-    return voided.count() > LaneNumber.MAX_VOIDED
-        ? Math.min(first, voided.from(LaneNumber.MAX_VOIDED))
+    long first = Math.min(next, unconfirmedNumbers.firstWithoutOutcome());
+    return voidedNumbers.rangeCount() > LaneNumber.MAX_VOIDED
+        ? Math.min(first, voidedNumbers.rangeStart(LaneNumber.MAX_VOIDED))
         : first;
   }
 
   private List<Range> voidedToAnnounce() {
-    return voided.isEmpty() ? List.of() : voided.ranges(LaneNumber.MAX_VOIDED);
+    return voidedNumbers.isEmpty() ? List.of() : voidedNumbers.ranges(LaneNumber.MAX_VOIDED);
   }
 
   /**
@@ -81,39 +81,39 @@ final class LaneChain {
    * rest by {@link #applyConfirms}. Returns false, and changes nothing, if it is not the first.
    */
   boolean tryConfirmInOrder(LaneSend send) {
-    return open.endFirst(send.laneSequence);
+    return unconfirmedNumbers.tryEndFirst(send.laneSequence);
   }
 
   /** Whether {@link #applyConfirms} has work to do. */
-  boolean isBehind() {
-    return open.isBehind();
+  boolean hasUnappliedConfirms() {
+    return unconfirmedNumbers.hasUnappliedConfirms();
   }
 
   /** Applies what was {@linkplain #tryConfirmInOrder confirmed in order} since the last call. */
   void applyConfirms(UnconfirmedNumbers.Settling to) {
-    open.applyConfirms(to);
+    unconfirmedNumbers.applyConfirms(to);
   }
 
   /**
    * Records a failed attempt, so that a later confirm of the message also updates its retry state.
    */
   void recordFailure(LaneSend send) {
-    open.markSpecial(send.laneSequence, send);
+    unconfirmedNumbers.markSpecial(send.laneSequence, send);
   }
 
-  private boolean isOpen(LaneSend send) {
-    return send.laneSequence != 0 && !open.hasEnded(send.laneSequence);
+  private boolean isAwaitingOutcome(LaneSend send) {
+    return send.laneSequence != 0 && !unconfirmedNumbers.hasEnded(send.laneSequence);
   }
 
   /** Whether the message was confirmed in order, and its key has recorded that. */
-  boolean isOver(LaneSend send) {
-    return send.laneSequence != 0 && open.isSettled(send.laneSequence);
+  boolean isConfirmApplied(LaneSend send) {
+    return send.laneSequence != 0 && unconfirmedNumbers.isSettled(send.laneSequence);
   }
 
   /** Records a confirm: consumers know what this message says about others. */
   void recordConfirm(LaneSend send) {
-    if (isOpen(send)) {
-      open.end(send.laneSequence);
+    if (isAwaitingOutcome(send)) {
+      unconfirmedNumbers.endNumber(send.laneSequence);
       forgetAnnounced(send);
     }
   }
@@ -128,11 +128,11 @@ final class LaneChain {
 
   /** Forgets what a stored message or watermark has announced. */
   void forgetAnnounced(LaneNumber number) {
-    if (opens != 0 && number.opens() == opens) {
-      opens = 0;
+    if (unannouncedStartNumber != 0 && number.opens() == unannouncedStartNumber) {
+      unannouncedStartNumber = 0;
     }
     for (Range range : number.voided()) {
-      voided.remove(range.from(), range.to());
+      voidedNumbers.remove(range.from(), range.to());
     }
   }
 
@@ -141,24 +141,24 @@ final class LaneChain {
    * gets that number; otherwise a later message declares it void.
    */
   void releaseNumber(LaneSend send, Outcome outcome) {
-    if (!isOpen(send)) {
+    if (!isAwaitingOutcome(send)) {
       return;
     }
     long number = send.laneSequence;
     send.laneSequence = 0;
-    if (outcome == Outcome.REJECTED && number == open.last()) {
-      open.takeBack();
+    if (outcome == Outcome.REJECTED && number == unconfirmedNumbers.lastAssigned()) {
+      unconfirmedNumbers.takeBackLastNumber();
     } else {
-      open.end(number);
+      unconfirmedNumbers.endNumber(number);
       voidNumber(number);
     }
   }
 
   private void voidNumber(long number) {
-    voided.add(number, number);
-    if (voided.count() > MAX_VOIDED) {
-      voided.clear();
-      opens = open.last() + 1;
+    voidedNumbers.add(number, number);
+    if (voidedNumbers.rangeCount() > MAX_VOIDED_RANGES) {
+      voidedNumbers.clear();
+      unannouncedStartNumber = unconfirmedNumbers.lastAssigned() + 1;
     }
   }
 }

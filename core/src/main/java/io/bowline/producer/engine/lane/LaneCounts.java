@@ -23,32 +23,33 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds the number of lanes that a producer must use, and moves it to more: its part of the
  * protocol in {@code docs/internals/decisions/growing.md}. Each method waits for the broker, and is
- * called with the topic's {@link TopicRoute#changing} lock.
+ * called with the topic's {@link TopicRoute#laneChangeLock} lock.
  */
 final class LaneCounts {
   private static final Logger log = LoggerFactory.getLogger(LaneCounts.class);
 
   /** The longest time for which a move holds new messages. */
-  private static final Duration LONGEST_HOLD = Duration.ofSeconds(2);
+  private static final Duration MAX_HOLD_DURING_MOVE = Duration.ofSeconds(2);
 
   /** How often a move checks whether the earlier messages have their outcomes. */
-  private static final Duration OUTCOME_CHECKS = Duration.ofMillis(2);
+  private static final Duration OUTCOME_CHECK_INTERVAL = Duration.ofMillis(2);
 
   private final Transport transport;
   private final Machine machine;
   private final SteadyClock clock;
   private final Duration confirmTimeout;
   private final SendOutcomes<LaneSend> outcomes;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * What the broker has said about a topic.
    *
    * @param lanes the number to use
    * @param growth null unless it explains that number
-   * @param unread why the growth is not known; null if it is
+   * @param growthReadFailure why the growth is not known; null if it is
    */
-  private record Answer(int lanes, @Nullable Growth growth, @Nullable TransportException unread) {
+  private record Answer(
+      int lanes, @Nullable Growth growth, @Nullable TransportException growthReadFailure) {
     /** Whether a producer with this number can keep the order of its keys. */
     boolean canKeepOrderFrom(int own) {
       return growth != null && lanes % own == 0;
@@ -57,7 +58,10 @@ final class LaneCounts {
     /** The numbers of lanes by which the keys of this producer or its predecessors were sent. */
     Set<Integer> earlierCounts(int own) {
       Set<Integer> earlier = new TreeSet<>();
-      if (own > 0 && own < lanes && lanes % own == 0 && (growth != null || unread != null)) {
+      if (own > 0
+          && own < lanes
+          && lanes % own == 0
+          && (growth != null || growthReadFailure != null)) {
         earlier.add(own);
       }
       if (growth != null && growth.state() == Growth.State.MOVING) {
@@ -81,7 +85,7 @@ final class LaneCounts {
    * @throws TransportException if they cannot be sent safely
    */
   void prepareTopic(TopicRoute topic) {
-    int own = topic.count();
+    int own = topic.laneCount();
     int count = own > 0 ? own : transport.lanes(topic.name);
     if (count < 1) {
       throw new TransportException(
@@ -90,7 +94,7 @@ final class LaneCounts {
     }
     Growable broker = transport.capability(Growable.class).orElse(null);
     if (broker == null) {
-      topic.resume(count);
+      topic.resumeWithLaneCount(count);
       return;
     }
     Answer answer = readLaneCountToUse(broker, topic.name, broker.lanes(topic.name));
@@ -102,17 +106,17 @@ final class LaneCounts {
       }
     } else {
       sealEarlierLanes(broker, topic, answer, confirmTimeout);
-      topic.resume(own > 0 ? own : answer.lanes);
+      topic.resumeWithLaneCount(own > 0 ? own : answer.lanes);
     }
   }
 
   private void warnIfUnread(TopicRoute topic, Answer answer) {
-    if (isTemporary(answer.unread) && warnings.allows("unread")) {
+    if (isTemporary(answer.growthReadFailure) && warningThrottle.allows("unread")) {
       log.warn(
           "Sends to topic {} begin without knowing whether it is growing. If so, they may overtake"
               + " those of an earlier producer. Logged at most once a minute. {}",
           topic.name,
-          String.valueOf(answer.unread));
+          String.valueOf(answer.growthReadFailure));
     }
   }
 
@@ -126,12 +130,13 @@ final class LaneCounts {
    */
   void moveIfGrown(Growable broker, TopicRoute topic) {
     int count = broker.lanes(topic.name);
-    Answer answer = count > topic.count() ? readLaneCountToUse(broker, topic.name, count) : null;
-    if (answer == null || answer.lanes <= topic.count()) {
+    Answer answer =
+        count > topic.laneCount() ? readLaneCountToUse(broker, topic.name, count) : null;
+    if (answer == null || answer.lanes <= topic.laneCount()) {
       return;
     }
-    if (answer.unread != null && isTemporary(answer.unread)) {
-      warnOfDelay(topic, answer, answer.unread);
+    if (answer.growthReadFailure != null && isTemporary(answer.growthReadFailure)) {
+      warnOfDelay(topic, answer, answer.growthReadFailure);
     } else {
       var unused = moveToNewLanes(broker, topic, answer);
     }
@@ -142,11 +147,11 @@ final class LaneCounts {
    * existing lanes, and those for the others are retried until their deadline.
    */
   void shrinkIfRecreated(TopicRoute topic) {
-    int own = topic.count();
+    int own = topic.laneCount();
     int count = transport.lanes(topic.name);
     if (count >= 1 && count < own && !mayBeOutdated(topic, count)) {
-      topic.hold();
-      topic.resume(count);
+      topic.holdNewSends();
+      topic.resumeWithLaneCount(count);
       log.warn(
           "Topic {} has {} lanes and had {}: it was created again. Keys are sent to the lanes that"
               + " there are; messages for the others fail at their deadline",
@@ -164,7 +169,7 @@ final class LaneCounts {
     }
     Answer answer = readLaneCountToUse(broker, topic.name, count);
     return topic.grewWithin(broker.settleTime())
-        || isTemporary(answer.unread)
+        || isTemporary(answer.growthReadFailure)
         || answer.lanes > count;
   }
 
@@ -193,7 +198,7 @@ final class LaneCounts {
   /** Moves the producer to more lanes. Returns null, or why it continues with its old lanes. */
   private @Nullable TransportException moveToNewLanes(
       Growable broker, TopicRoute topic, Answer answer) {
-    int own = topic.count();
+    int own = topic.laneCount();
     try {
       moveInTime(broker, topic, answer);
     } catch (TransportException failure) {
@@ -203,28 +208,28 @@ final class LaneCounts {
     if (answer.canKeepOrderFrom(own)) {
       log.info("Topic {} has grown: moved from {} to {} lanes", topic.name, own, answer.lanes);
     } else {
-      outcomes.movedUnprotected(topic.name);
+      outcomes.countUnprotectedMove(topic.name);
       log.warn(
           "Topic {} has {} lanes and had {}. The order of keys was not protected: messages that"
               + " are sent from now on may overtake those that still wait. {}",
           topic.name,
           answer.lanes,
           own,
-          answer.unread == null
+          answer.growthReadFailure == null
               ? "The lanes were added by hand; bowline grow keeps the order"
-              : answer.unread.getMessage());
+              : answer.growthReadFailure.getMessage());
     }
     return null;
   }
 
   private void warnOfDelay(TopicRoute topic, Answer answer, TransportException failure) {
-    if (warnings.allows(topic.name)) {
+    if (warningThrottle.allows(topic.name)) {
       log.warn(
           "Topic {} has {} lanes, but this producer still uses {}, and tries again. Logged at"
               + " most once a minute. {}",
           topic.name,
           answer.lanes,
-          topic.count(),
+          topic.laneCount(),
           failure.getMessage());
     }
   }
@@ -234,27 +239,30 @@ final class LaneCounts {
       throw moveFailure(
           topic, "one of its lanes is paused after failures"); // holding would not help
     }
-    int count = topic.count();
-    long end = clock.nanos() + LONGEST_HOLD.toNanos();
-    topic.hold();
+    int count = topic.laneCount();
+    long end = clock.nanos() + MAX_HOLD_DURING_MOVE.toNanos();
+    topic.holdNewSends();
     try {
       awaitOutcomes(topic, end);
       sealEarlierLanes(broker, topic, answer, Duration.ofNanos(end - clock.nanos()));
       count = answer.lanes;
     } finally {
-      topic.resume(count);
+      topic.resumeWithLaneCount(count);
     }
   }
 
   private void awaitOutcomes(TopicRoute topic, long end) {
     try {
-      for (LaneSend send : topic.unresolved()) {
+      for (LaneSend send : topic.unresolvedKeyedSends()) {
         while (send.unresolved) {
           if (clock.nanos() - end >= 0) {
             throw moveFailure(
-                topic, "earlier messages had no outcome within " + LONGEST_HOLD.toSeconds() + " s");
+                topic,
+                "earlier messages had no outcome within "
+                    + MAX_HOLD_DURING_MOVE.toSeconds()
+                    + " s");
           }
-          Threads.pause(machine, OUTCOME_CHECKS);
+          Threads.pause(machine, OUTCOME_CHECK_INTERVAL);
         }
       }
     } catch (InterruptedException interrupted) {
@@ -265,7 +273,7 @@ final class LaneCounts {
 
   private void sealEarlierLanes(
       Growable broker, TopicRoute topic, Answer answer, Duration longest) {
-    Set<Integer> earlier = answer.earlierCounts(topic.count());
+    Set<Integer> earlier = answer.earlierCounts(topic.laneCount());
     if (!earlier.isEmpty()) {
       new Seals(broker, machine).write(topic.name, earlier, answer.lanes, longest);
     }

@@ -11,7 +11,7 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 final class LaneLock extends ReentrantLock {
   private static final long serialVersionUID = 1L;
-  private static final int SPINS = 200;
+  private static final int MAX_SPINS = 200;
 
   /** The longest time that a client's thread waits for the lock to report a failure. */
   private static final long LONGEST_WAIT_MILLIS = 1_000;
@@ -20,15 +20,15 @@ final class LaneLock extends ReentrantLock {
 
   @Override
   public void lock() {
-    if (!tryLockSoon()) {
+    if (!tryLockSpinning()) {
       super.lock();
     }
   }
 
   /** Locks if that succeeds within the spins. */
-  boolean tryLockSoon() {
+  boolean tryLockSpinning() {
     boolean locked = tryLock();
-    for (int i = 0; i < SPINS && !locked && SPINNING_HELPS; i++) {
+    for (int i = 0; i < MAX_SPINS && !locked && SPINNING_HELPS; i++) {
       Thread.onSpinWait();
       locked = !isLocked() && tryLock();
     }
@@ -36,7 +36,7 @@ final class LaneLock extends ReentrantLock {
   }
 
   /** Locks within {@link #LONGEST_WAIT_MILLIS}; false if that fails. */
-  boolean tryLockBriefly() {
+  boolean tryLockWithTimeout() {
     try {
       return tryLock(LONGEST_WAIT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (InterruptedException interrupted) {

@@ -25,14 +25,14 @@ final class LaneOrder {
   private final boolean pipelined;
 
   /** Messages that are not admitted yet, and so are in no queue of a key. */
-  private final Deque<LaneSend> waiting = new ArrayDeque<>();
+  private final Deque<LaneSend> unadmittedSends = new ArrayDeque<>();
 
   /** Messages that wait for a retry, and at most one before its first attempt. */
-  private final NavigableSet<LaneSend> admitted =
-      new TreeSet<>(Comparator.comparingLong(send -> send.arrival));
+  private final NavigableSet<LaneSend> admittedSends =
+      new TreeSet<>(Comparator.comparingLong(send -> send.arrivalNumber));
 
   /** Admitted messages that were ready while an earlier one still had to go first. */
-  private final Set<LaneSend> early = new HashSet<>();
+  private final Set<LaneSend> sendsAwaitingTurn = new HashSet<>();
 
   private int inFlight;
 
@@ -44,43 +44,45 @@ final class LaneOrder {
   }
 
   void add(LaneSend send) {
-    waiting.add(send);
+    unadmittedSends.add(send);
   }
 
   /** Removes the first waiting message if it is next; otherwise null. */
   @Nullable LaneSend admitNext() {
-    if (waiting.isEmpty() || oldestAdmitted() != null || !isOpen()) {
+    if (unadmittedSends.isEmpty() || oldestAdmitted() != null || !canHandOver()) {
       return null;
     }
-    admitted.add(waiting.element());
-    return waiting.remove();
+    admittedSends.add(unadmittedSends.element());
+    return unadmittedSends.remove();
   }
 
   /** Removes the first waiting message if it is too late for it; otherwise null. */
   @Nullable LaneSend removeLate(Predicate<LaneSend> late) {
-    return !waiting.isEmpty() && late.test(waiting.element()) ? waiting.remove() : null;
+    return !unadmittedSends.isEmpty() && late.test(unadmittedSends.element())
+        ? unadmittedSends.remove()
+        : null;
   }
 
   /**
    * Whether a message is next in the lane, and may be handed over. If not, {@link #takeResumable}
    * returns it once it may.
    */
-  boolean claim(LaneSend send) {
-    boolean isNext = isOpen() && send == oldestAdmitted();
+  boolean claimTurn(LaneSend send) {
+    boolean isNext = canHandOver() && send == oldestAdmitted();
     if (!isNext) {
-      early.add(send);
+      sendsAwaitingTurn.add(send);
     }
     return isNext;
   }
 
   @Nullable LaneSend takeResumable() {
     LaneSend first = oldestAdmitted();
-    return first != null && isOpen() && early.remove(first) ? first : null;
+    return first != null && canHandOver() && sendsAwaitingTurn.remove(first) ? first : null;
   }
 
   void recordAttempt(LaneSend send) {
-    admitted.remove(send);
-    early.remove(send);
+    admittedSends.remove(send);
+    sendsAwaitingTurn.remove(send);
     draining = false;
     inFlight++;
   }
@@ -88,19 +90,19 @@ final class LaneOrder {
   void recordResult(LaneSend send, boolean retried) {
     inFlight--;
     if (retried) {
-      admitted.add(send);
+      admittedSends.add(send);
       draining = true;
     }
   }
 
-  private boolean isOpen() {
+  private boolean canHandOver() {
     return unhandledFailures.get() == 0 && (inFlight == 0 || (pipelined && !draining));
   }
 
   private @Nullable LaneSend oldestAdmitted() {
-    while (!admitted.isEmpty() && admitted.first().state == State.OVER) {
-      early.remove(admitted.pollFirst());
+    while (!admittedSends.isEmpty() && admittedSends.first().state == State.OVER) {
+      sendsAwaitingTurn.remove(admittedSends.pollFirst());
     }
-    return admitted.isEmpty() ? null : admitted.first();
+    return admittedSends.isEmpty() ? null : admittedSends.first();
   }
 }

@@ -11,27 +11,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class LanePause {
   /** So many attempts that fail without a confirm in between pause the lane. */
-  static final int FAILURES = 3;
+  static final int FAILURES_BEFORE_PAUSE = 3;
 
-  private final AtomicInteger failures = new AtomicInteger();
-  private @Nullable LaneSend probe;
+  private final AtomicInteger consecutiveFailures = new AtomicInteger();
+  private @Nullable LaneSend probeInFlight;
   private int failedProbes;
-  private boolean due;
+  private boolean probeIsDue;
 
   /** Whether a new message was tried in this pause: before that, the old ones may be at fault. */
-  private boolean triedNew;
+  private boolean triedNewMessage;
 
   /** Identifies the current back-off, so that the timers of earlier ones have no effect. */
-  private int backOff;
+  private int backoffNumber;
 
   /** Whether the lane is paused. Needs no lock. */
-  boolean isOn() {
-    return failures.get() >= FAILURES;
+  boolean isPaused() {
+    return consecutiveFailures.get() >= FAILURES_BEFORE_PAUSE;
   }
 
   /** Whether an attempt has failed since the last confirm. Needs no lock. */
-  boolean awaitsConfirm() {
-    return failures.get() > 0;
+  boolean hasFailedSinceConfirm() {
+    return consecutiveFailures.get() > 0;
   }
 
   /**
@@ -40,38 +40,38 @@ final class LanePause {
    * @param isNew whether it would be the first attempt of its message
    */
   boolean mayProbe(boolean isNew) {
-    return probe == null && (due || (isNew && !triedNew));
+    return probeInFlight == null && (probeIsDue || (isNew && !triedNewMessage));
   }
 
   /** Records that an attempt begins. During a pause, that attempt is the probe. */
   void recordAttempt(LaneSend send, int attempt) {
-    if (isOn()) {
-      probe = send;
-      due = false;
-      triedNew |= attempt == 1;
-      backOff++;
+    if (isPaused()) {
+      probeInFlight = send;
+      probeIsDue = false;
+      triedNewMessage |= attempt == 1;
+      backoffNumber++;
     }
   }
 
   /** Records a confirm, and returns whether it ends a pause. */
   boolean recordConfirm() {
-    boolean ends = isOn();
-    if (awaitsConfirm()) {
-      failures.set(0);
-      probe = null;
+    boolean ends = isPaused();
+    if (hasFailedSinceConfirm()) {
+      consecutiveFailures.set(0);
+      probeInFlight = null;
       failedProbes = 0;
-      due = false;
-      triedNew = false;
-      backOff++;
+      probeIsDue = false;
+      triedNewMessage = false;
+      backoffNumber++;
     }
     return ends;
   }
 
   /** A message has ended in a way that says nothing about the lane: the next may probe at once. */
   void releaseProbe(LaneSend send) {
-    if (send == probe) {
-      probe = null;
-      due = true;
+    if (send == probeInFlight) {
+      probeInFlight = null;
+      probeIsDue = true;
     }
   }
 
@@ -82,15 +82,15 @@ final class LanePause {
    *     nothing
    */
   boolean recordFailure(LaneSend send, boolean retried) {
-    if (send == probe) {
-      probe = null;
+    if (send == probeInFlight) {
+      probeInFlight = null;
       failedProbes++;
       return true;
     }
-    if (isOn() || !retried) {
+    if (isPaused() || !retried) {
       return false;
     }
-    return failures.incrementAndGet() == FAILURES;
+    return consecutiveFailures.incrementAndGet() == FAILURES_BEFORE_PAUSE;
   }
 
   int failedProbes() {
@@ -98,11 +98,11 @@ final class LanePause {
   }
 
   /** The current back-off, for {@link #endBackOff}. */
-  int backOff() {
-    return backOff;
+  int backoffNumber() {
+    return backoffNumber;
   }
 
   void endBackOff(int which) {
-    due |= which == backOff;
+    probeIsDue |= which == backoffNumber;
   }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * object, to save allocations. Guarded by the lock of its lane, except where noted.
  */
 public final class LaneSend extends PendingSend implements SendCallback {
-  private static final AtomicIntegerFieldUpdater<LaneSend> COUNTED =
+  private static final AtomicIntegerFieldUpdater<LaneSend> COUNTED_ATTEMPT_UPDATER =
       AtomicIntegerFieldUpdater.newUpdater(LaneSend.class, "counted");
 
   /** The message with its headers and lane, the same at every attempt; null before the first. */
@@ -34,13 +34,13 @@ public final class LaneSend extends PendingSend implements SendCallback {
   @Nullable KeyNumber keyNumber;
 
   /** The message's number within its key, as soon as it is assigned; 0 for none. */
-  long number;
+  long keySequence;
 
   /**
    * Whether the message was sent before with the same key number; written before it reaches its
    * lane.
    */
-  boolean again;
+  boolean isResend;
 
   /** What the message's header says about the numbers of the lane. */
   @Nullable LaneNumber laneNumber;
@@ -55,21 +55,21 @@ public final class LaneSend extends PendingSend implements SendCallback {
   @Nullable KeySendQueue queue;
 
   /** The next message that waits in the same queue. */
-  @Nullable LaneSend next;
+  @Nullable LaneSend nextInQueue;
 
   State state = State.WAITING;
 
   /** When the last attempt started, in nanoseconds of the engine's clock. */
-  long tryBegan;
+  long attemptStartNanos;
 
   /**
    * When this send's attempt started or, if that is later, when an earlier attempt of any message
    * was confirmed.
    */
-  long progressAt;
+  long lastProgressNanos;
 
   /** The position of this send in the order of arrival in its lane; 0 before it arrives. */
-  long arrival;
+  long arrivalNumber;
 
   /** The attempt that counts against the limit of its lane; 0 for none. */
   private volatile int counted;
@@ -93,7 +93,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
     boolean isReplaced();
 
     /** Takes messages that their lane did not accept. */
-    void divert(List<LaneSend> sends);
+    void reroute(List<LaneSend> sends);
   }
 
   /** The lane of a send. It receives the results of attempts on the client's thread. */
@@ -163,14 +163,14 @@ public final class LaneSend extends PendingSend implements SendCallback {
   }
 
   /** Sets the key number that a store has assigned, before the send reaches its lane. */
-  public void assign(long assigned, boolean sentBefore) {
-    number = assigned;
-    again = sentBefore;
+  public void setAssignedKeyNumber(long assigned, boolean sentBefore) {
+    keySequence = assigned;
+    isResend = sentBefore;
   }
 
   /** This attempt counts against the limit of its lane from now on. */
   void startCounting(int attempt) {
-    COUNTED.lazySet(this, attempt);
+    COUNTED_ATTEMPT_UPDATER.lazySet(this, attempt);
   }
 
   /**
@@ -178,7 +178,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
    * counted; others get 0. Needs no lock.
    */
   int stopCounting() {
-    return counted == 0 ? 0 : COUNTED.getAndSet(this, 0);
+    return counted == 0 ? 0 : COUNTED_ATTEMPT_UPDATER.getAndSet(this, 0);
   }
 
   @Override
@@ -193,6 +193,6 @@ public final class LaneSend extends PendingSend implements SendCallback {
 
   @Override
   public boolean isInRun() {
-    return place != null;
+    return placeInRun != null;
   }
 }

@@ -50,17 +50,17 @@ import org.jspecify.annotations.Nullable;
 final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final LaneId laneId;
   private final SendDispatcher dispatcher;
-  private final KeySendQueues queues;
+  private final KeySendQueues keyQueues;
   private final LaneChain chain;
   private final SendExpiry expiry;
   private final Digest digests;
-  private final StampText stamp = new StampText();
+  private final StampText stampBuffer = new StampText();
   private final LaneLock lock = new LaneLock();
   private final WaitQueue waitQueue = new WaitQueue();
   private final LanePause pause = new LanePause();
 
   /** Keeps the order of the whole lane; null if only the messages of one key keep their order. */
-  private final @Nullable LaneOrder order;
+  private final @Nullable LaneOrder laneOrder;
 
   final LaneFlow flow;
   final WindowShare share;
@@ -70,12 +70,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final AtomicInteger confirmsWaiting = new AtomicInteger();
 
   /** How many queues have messages that wait for results. */
-  private int awaiting;
+  private int waitingKeyCount;
 
-  /** A copy of {@link #awaiting} for threads without the lock. */
-  private volatile int seenAwaiting;
+  /** A copy of {@link #waitingKeyCount} for threads without the lock. */
+  private volatile int publishedWaitingKeyCount;
 
-  private long arrivals;
+  private long arrivalCount;
 
   /**
    * The routing whose messages this lane accepts. Others go back to their {@link TopicRoute}. Null
@@ -89,15 +89,15 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** The last failure since the last confirm, other than a refusal. */
   private volatile @Nullable TransportException lastFailure;
 
-  LaneSender(LaneId laneId, SendDispatcher dispatcher, KeySendQueues queues, WindowShare share) {
+  LaneSender(LaneId laneId, SendDispatcher dispatcher, KeySendQueues keyQueues, WindowShare share) {
     this.share = share;
-    this.flow = dispatcher.flow.lane(share, this::runAndDrain);
-    this.expiry = new SendExpiry(dispatcher.times, flow);
+    this.flow = dispatcher.flow.createLaneFlow(share, this::runAndDrain);
+    this.expiry = new SendExpiry(dispatcher.timeLimits, flow);
     this.laneId = laneId;
     this.dispatcher = dispatcher;
-    this.queues = queues;
-    this.order = dispatcher.ordersLanes ? new LaneOrder(queues.arePipelined()) : null;
-    this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.instance.previous());
+    this.keyQueues = keyQueues;
+    this.laneOrder = dispatcher.ordersLanes ? new LaneOrder(keyQueues.arePipelined()) : null;
+    this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.instance.previousEpoch());
     this.digests = new Digest(laneId.topic());
     this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
   }
@@ -108,7 +108,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   void updateKeys(Consumer<KeySendQueues> action) {
-    runLocked(() -> action.accept(queues));
+    runLocked(() -> action.accept(keyQueues));
   }
 
   /**
@@ -116,9 +116,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * and waiting could deadlock.
    */
   void forgetSomeKeys() {
-    if (lock.tryLockSoon()) {
+    if (lock.tryLockSpinning()) {
       try {
-        queues.forgetSome();
+        keyQueues.evictSomeIdleKeys();
       } finally {
         lock.unlock();
       }
@@ -148,7 +148,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   void releaseLock() {
     if (lock.getHoldCount() == 1) {
       admitInOrder();
-      while (shareWaitingCount() && chain.isBehind()) {
+      while (publishWaitingKeyCount() && chain.hasUnappliedConfirms()) {
         applyConfirms();
         admitInOrder();
       }
@@ -170,15 +170,15 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Lets threads without the lock see whether messages wait for results, and returns that. */
-  private boolean shareWaitingCount() {
-    if (seenAwaiting != awaiting) {
-      seenAwaiting = awaiting;
+  private boolean publishWaitingKeyCount() {
+    if (publishedWaitingKeyCount != waitingKeyCount) {
+      publishedWaitingKeyCount = waitingKeyCount;
     }
-    return awaiting > 0;
+    return waitingKeyCount > 0;
   }
 
   private void applyConfirms() {
-    if (chain.isBehind()) {
+    if (chain.hasUnappliedConfirms()) {
       chain.applyConfirms(this);
     }
   }
@@ -215,7 +215,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     } finally {
       releaseLock();
     }
-    send.routing().divert(List.of(send));
+    send.routing().reroute(List.of(send));
   }
 
   /** Accepts messages that were all routed by the same number of lanes. */
@@ -237,7 +237,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     } finally {
       releaseLock();
     }
-    by.divert(sends);
+    by.reroute(sends);
   }
 
   /** Accepts a message, unless a closing has given it up. */
@@ -245,19 +245,19 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (!send.unresolved) {
       return;
     }
-    send.attempts.accepted(now);
-    send.arrival = ++arrivals;
-    if (order == null) {
+    send.attempts.startDeadlineAt(now);
+    send.arrivalNumber = ++arrivalCount;
+    if (laneOrder == null) {
       admitSend(send, now);
     } else {
-      order.add(send);
+      laneOrder.add(send);
     }
   }
 
   private void admitInOrder() {
     boolean moved = true;
-    while (order != null && moved) {
-      moved = admitNext(order, dispatcher.clock.nanos());
+    while (laneOrder != null && moved) {
+      moved = admitNext(laneOrder, dispatcher.clock.nanos());
     }
   }
 
@@ -286,20 +286,22 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   private boolean claimNextInLaneOrder(@Nullable LaneSend send) {
-    return order == null || (send != null && send.state != State.OVER && order.claim(send));
+    return laneOrder == null
+        || (send != null && send.state != State.OVER && laneOrder.claimTurn(send));
   }
 
   private void admitSend(LaneSend send, long now) {
-    KeySendQueue queue = send.key == null ? null : queues.getOrCreate(send.key);
+    KeySendQueue queue = send.key == null ? null : keyQueues.getOrCreate(send.key);
     send.queue = queue;
     if (queue != null && send.binaryKey) {
       queue.binaryKey = true;
     }
     if (send.isCancelled()) {
-      rejectSend(send, Reason.CANCELLED.why, null);
+      rejectSend(send, Reason.CANCELLED.explanation, null);
     } else if (queue != null && queue.isNumberTooLow(send)) {
-      rejectSend(send, Reason.NUMBER_WENT_BACK.why, new NumberUsedException(send.number));
-    } else if (!isOpen()) {
+      rejectSend(
+          send, Reason.NUMBER_WENT_BACK.explanation, new NumberUsedException(send.keySequence));
+    } else if (!canHandOverDirectly()) {
       if (queue == null) {
         addToWaitQueue(send);
       } else {
@@ -308,7 +310,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       }
       // The caller's thread drains, so that callers cannot keep ahead of the wait queue.
       drainWaitQueue();
-    } else if (queue == null || queue.admit(send)) {
+    } else if (queue == null || queue.startOrEnqueue(send)) {
       startFirstAttempt(send, now);
     } else {
       countIfWaiting(queue);
@@ -316,13 +318,13 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Whether a message may be handed over without waiting in the wait queue. */
-  private boolean isOpen() {
-    return waitQueue.isEmpty() && !pause.isOn() && flow.isOpen();
+  private boolean canHandOverDirectly() {
+    return waitQueue.isEmpty() && !pause.isPaused() && flow.canHandOver();
   }
 
   /** Whether messages wait for a probe. Needs no lock. */
   boolean isPaused() {
-    return pause.isOn() && !share.isEmpty();
+    return pause.isPaused() && !share.isEmpty();
   }
 
   private void addToWaitQueue(LaneSend send) {
@@ -344,8 +346,10 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Hands over messages of the wait queue, as far as limit and pause allow. */
   private void drainWaitQueue() {
     while (!waitQueue.isEmpty()
-        && (pause.isOn() ? pause.mayProbe(waitQueue.hasUntried()) : flow.claim())) {
-      LaneSend entry = pause.isOn() ? waitQueue.removeLeastTried() : waitQueue.removeOldest();
+        && (pause.isPaused()
+            ? pause.mayProbe(waitQueue.hasUntried())
+            : flow.claimRoomOrQueueForTurn())) {
+      LaneSend entry = pause.isPaused() ? waitQueue.removeLeastTried() : waitQueue.removeOldest();
       long now = dispatcher.clock.nanos();
       KeySendQueue queue = entry.queue;
       if (claimNextInLaneOrder(queue == null ? entry : queue.peek())) {
@@ -359,20 +363,20 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       }
     }
     waitQueueChanged = false;
-    flow.resumed(!waitQueue.isEmpty());
+    flow.onResumeEnded(!waitQueue.isEmpty());
   }
 
   /** Starts the messages of a key as far as its order allows, or puts it into the wait queue. */
   private void startWaitingSends(KeySendQueue queue, long now) {
-    for (LaneSend next = queue.peek(); next != null && !queue.queued; next = queue.peek()) {
-      long waited = now - next.attempts.accepted();
+    for (LaneSend next = queue.peek(); next != null && !queue.inWaitQueue; next = queue.peek()) {
+      long waited = now - next.attempts.deadlineStartNanos();
       if (expiry.isLateOrCancelled(next, now)) {
         if (queue.takeNext() != null) {
           endLateSend(next);
         }
       } else if (!claimNextInLaneOrder(next)) {
         return;
-      } else if (!isOpen()) {
+      } else if (!canHandOverDirectly()) {
         addToWaitQueue(next);
       } else if (queue.takeNext() != null) {
         if (!queue.isPipelined() && next.state != State.FAILED) {
@@ -396,7 +400,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     KeySendQueue queue = send.queue;
     if (send.state == State.FAILED) {
       Reason reason = send.isCancelled() ? Reason.CANCELLED : Reason.DEADLINE;
-      giveUp(send, send.attempts.unconfirmed(), reason, lastFailure);
+      giveUp(send, send.attempts.outcomeIfGivenUp(), reason, lastFailure);
       if (queue != null) {
         queue.recordResult();
       }
@@ -406,12 +410,14 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       queue.discardUnsent(send);
     }
     if (send.isCancelled()) {
-      rejectSend(send, Reason.CANCELLED.why, null);
+      rejectSend(send, Reason.CANCELLED.explanation, null);
       return;
     }
-    Reason reason = expiry.explainUnsent(send, pause.isOn());
+    Reason reason = expiry.explainUnsent(send, pause.isPaused());
     rejectSend(
-        send, reason.why + " (lane " + laneId.lane() + ")", pause.isOn() ? lastFailure : null);
+        send,
+        reason.explanation + " (lane " + laneId.lane() + ")",
+        pause.isPaused() ? lastFailure : null);
   }
 
   private void startAttempt(LaneSend send, long now) {
@@ -428,26 +434,26 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       send.queue.assignNumber(send);
     }
     send.laneNumber = chain.assignNumber(send);
-    send.numbered(send.laneNumber);
-    send.outgoing = dispatcher.stamping.stampMessage(send, laneId, stamp);
+    send.publishLaneNumber(send.laneNumber);
+    send.outgoing = dispatcher.stamping.stampMessage(send, laneId, stampBuffer);
     handOver(send, now);
   }
 
   private void rejectSend(LaneSend send, String why, @Nullable Throwable cause) {
     send.state = State.OVER;
-    dispatcher.outcomes.rejected(send, why, cause);
+    dispatcher.outcomes.endAsRejected(send, why, cause);
   }
 
   private void handOver(LaneSend send, long now) {
-    int attempt = send.attempts.tried();
+    int attempt = send.attempts.beginAttempt();
     send.state = State.IN_FLIGHT;
-    send.tryBegan = now;
-    send.progressAt = now;
-    flow.handedOver(send.size);
+    send.attemptStartNanos = now;
+    send.lastProgressNanos = now;
+    flow.onAttemptStarted(send.size);
     send.startCounting(attempt);
     pause.recordAttempt(send, attempt);
-    if (order != null) {
-      order.recordAttempt(send);
+    if (laneOrder != null) {
+      laneOrder.recordAttempt(send);
     }
     dispatcher.handOver(
         Objects.requireNonNull(send.outgoing, "not stamped"),
@@ -484,13 +490,13 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     flow.noteConfirm();
     int counted = send.stopCounting();
     if (counted == attempt) {
-      flow.confirmed(send.size, send.tryBegan);
+      flow.onAttemptConfirmed(send.size, send.attemptStartNanos);
     } else if (counted != 0) {
-      flow.ended(send.size);
+      flow.onAttemptEnded(send.size);
     }
     if (!tryApplyConfirm(send, attempt, receipt)) {
       confirmsWaiting.incrementAndGet();
-      dispatcher.threads.soon(() -> applyDeferredConfirm(send, receipt));
+      dispatcher.threads.runOnProgressThread(() -> applyDeferredConfirm(send, receipt));
     }
   }
 
@@ -500,14 +506,17 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * except from within a hand-over: a transport that answers immediately would recurse.
    */
   private boolean tryApplyConfirm(LaneSend send, int attempt, Receipt receipt) {
-    if (order == null && attempt == 1 && !pause.awaitsConfirm() && chain.tryConfirmInOrder(send)) {
-      dispatcher.outcomes.confirmed(send, receipt);
-      if (seenAwaiting > 0 && !lock.isHeldByCurrentThread()) {
+    if (laneOrder == null
+        && attempt == 1
+        && !pause.hasFailedSinceConfirm()
+        && chain.tryConfirmInOrder(send)) {
+      dispatcher.outcomes.endAsConfirmed(send, receipt);
+      if (publishedWaitingKeyCount > 0 && !lock.isHeldByCurrentThread()) {
         applyConfirmsSoon();
       }
       return true;
     }
-    if (confirmsWaiting.get() > 0 || !lock.tryLockSoon()) {
+    if (confirmsWaiting.get() > 0 || !lock.tryLockSpinning()) {
       return false;
     }
     try {
@@ -525,11 +534,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   private void applyConfirmsSoon() {
-    if (lock.tryLockSoon()) {
+    if (lock.tryLockSpinning()) {
       applyConfirms();
       releaseLock();
     } else {
-      dispatcher.threads.soon(() -> runLocked(this::applyConfirms));
+      dispatcher.threads.runOnProgressThread(() -> runLocked(this::applyConfirms));
     }
   }
 
@@ -543,11 +552,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   private void applyConfirm(LaneSend send, Receipt receipt, @Nullable KeySendQueue queue) {
     clearLaneFailures();
-    if (!chain.isOver(send)) {
+    if (!chain.isConfirmApplied(send)) {
       chain.recordConfirm(send);
       recordStored(send, queue);
     }
-    dispatcher.outcomes.confirmed(send, receipt);
+    dispatcher.outcomes.endAsConfirmed(send, receipt);
     if (queue != null) {
       sendNext(queue, dispatcher.clock.nanos());
     }
@@ -561,7 +570,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Returns a message's share of the lane's in-flight limit, if it still has one. */
   private void stopCounting(LaneSend send) {
     if (send.stopCounting() != 0) {
-      flow.ended(send.size);
+      flow.onAttemptEnded(send.size);
     }
   }
 
@@ -570,7 +579,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       lastFailure = null;
     }
     if (pause.recordConfirm()) {
-      flow.restart();
+      flow.restartSlowly();
       waitQueueChanged = true;
     }
   }
@@ -578,9 +587,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private void recordStored(LaneSend send, @Nullable KeySendQueue queue) {
     stopCounting(send); // a retry may have begun while the confirm was on its way
     pause.releaseProbe(send);
-    send.attempts.stored();
-    if (order != null && send.state == State.IN_FLIGHT) {
-      order.recordResult(send, false);
+    send.attempts.markStored();
+    if (laneOrder != null && send.state == State.IN_FLIGHT) {
+      laneOrder.recordResult(send, false);
     }
     if (queue != null && send.state != State.OVER) {
       if (send.state == State.IN_FLIGHT) {
@@ -588,8 +597,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       } else {
         queue.removeFailed(send);
       }
-      if (send.keyNumber != null && queue.recordConfirm(send.keyNumber) && !send.again) {
-        dispatcher.reportReordering(laneId.topic(), send.id, send.number);
+      if (send.keyNumber != null && queue.recordConfirm(send.keyNumber) && !send.isResend) {
+        dispatcher.reportReordering(laneId.topic(), send.id, send.keySequence);
       }
     }
     send.state = State.OVER;
@@ -606,24 +615,24 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (stopped != null) {
       stopped.stopForFailure();
     }
-    if (order != null) {
-      order.unhandledFailures.incrementAndGet();
+    if (laneOrder != null) {
+      laneOrder.unhandledFailures.incrementAndGet();
     }
-    if ((stopped != null || order != null) && lock.tryLockBriefly()) {
+    if ((stopped != null || laneOrder != null) && lock.tryLockWithTimeout()) {
       releaseLock();
     }
-    dispatcher.threads.soon(
+    dispatcher.threads.runOnProgressThread(
         () -> {
           runLocked(() -> handleFailedAttempt(send, attempt, failure));
           if (stopped != null) {
             runLocked(() -> resumeStoppedKey(stopped));
           }
-          if (order != null) {
-            runLocked(order.unhandledFailures::decrementAndGet);
+          if (laneOrder != null) {
+            runLocked(laneOrder.unhandledFailures::decrementAndGet);
           }
         });
     if (failure.verdict() != Verdict.UNKNOWN && !failure.isOfMessage()) {
-      dispatcher.notStored.accept(laneId.topic());
+      dispatcher.onNotStored.accept(laneId.topic());
     }
   }
 
@@ -634,15 +643,17 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   /** Handles a failed attempt. It changes nothing if the attempt was given up as overdue before. */
   private void handleFailedAttempt(LaneSend send, int attempt, TransportException failure) {
-    if (send.state != State.IN_FLIGHT || chain.isOver(send) || attempt != send.attempts.count()) {
+    if (send.state != State.IN_FLIGHT
+        || chain.isConfirmApplied(send)
+        || attempt != send.attempts.count()) {
       return;
     }
     long now = dispatcher.clock.nanos();
     KeySendQueue queue = send.queue;
-    Next next = send.attempts.failed(failure.verdict(), now, dispatcher.random);
+    Next next = send.attempts.decideAfterFailure(failure.verdict(), now, dispatcher.random);
     recordLaneFailure(send, failure, next instanceof Next.TryAgain);
-    if (order != null) {
-      order.recordResult(send, next instanceof Next.TryAgain);
+    if (laneOrder != null) {
+      laneOrder.recordResult(send, next instanceof Next.TryAgain);
     }
     if (queue != null) {
       queue.recordResult();
@@ -653,9 +664,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
       dispatcher.reportRetry(send, failure);
       if (queue == null) {
-        dispatcher.threads.again(later.delay(), () -> resendUnkeyed(send));
+        dispatcher.threads.scheduleRetry(later.delayNanos(), () -> resendUnkeyed(send));
       } else {
-        queue.addFailed(send, later.delay());
+        queue.addFailed(send, later.delayNanos());
       }
     } else if (next instanceof Next.GiveUp over) {
       giveUp(send, over.outcome(), over.reason(), failure);
@@ -672,10 +683,10 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       return;
     }
     lastFailure = failure;
-    flow.failed(send.size);
+    flow.onAttemptFailed(send.size);
     stopCounting(send);
     if (pause.recordFailure(send, retried)) {
-      int backOff = pause.backOff();
+      int backOff = pause.backoffNumber();
       dispatcher.planProbe(
           laneId,
           pause.failedProbes(),
@@ -691,18 +702,18 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private void sendNext(KeySendQueue queue, long now) {
     long delay = queue.planResend();
     if (delay >= 0) {
-      dispatcher.threads.again(delay, () -> resendKey(queue));
+      dispatcher.threads.scheduleRetry(delay, () -> resendKey(queue));
     }
     startWaitingSends(queue, now);
     countIfWaiting(queue);
   }
 
-  /** Counts the queue of a key in {@link #awaiting} while one of its messages waits. */
+  /** Counts the queue of a key in {@link #waitingKeyCount} while one of its messages waits. */
   private void countIfWaiting(KeySendQueue queue) {
     boolean waits = !queue.hasNothingWaiting();
     if (waits != queue.awaitsAnswers) {
       queue.awaitsAnswers = waits;
-      awaiting += waits ? 1 : -1;
+      waitingKeyCount += waits ? 1 : -1;
     }
   }
 
@@ -724,9 +735,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
           return expiry.nanosUntilDeadline(send, now);
         }
         handleFailedAttempt(
-            send, send.attempts.count(), new TransportException(Verdict.UNKNOWN, expired.why));
+            send,
+            send.attempts.count(),
+            new TransportException(Verdict.UNKNOWN, expired.explanation));
       } else if (send.state == State.FAILED && !send.attempts.mayTry(now)) {
-        giveUp(send, send.attempts.unconfirmed(), Reason.DEADLINE, lastFailure);
+        giveUp(send, send.attempts.outcomeIfGivenUp(), Reason.DEADLINE, lastFailure);
         KeySendQueue queue = send.queue;
         if (queue != null) {
           queue.removeFailed(send);
@@ -744,7 +757,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   public void expireWaitingSends(long now) {
     acquireLock();
     try {
-      flow.lastConfirm(now);
+      flow.lastConfirmNanos(now);
       for (LaneSend entry :
           waitQueue.remove(
               send -> send.state == State.OVER || expiry.isLateOrCancelled(send, now))) {
@@ -755,7 +768,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         }
       }
       waitQueueChanged |= !waitQueue.isEmpty();
-      flow.resumed(!waitQueue.isEmpty());
+      flow.onResumeEnded(!waitQueue.isEmpty());
     } finally {
       releaseLock();
     }
@@ -766,7 +779,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   public long decayLimit(long periods) {
     acquireLock();
     try {
-      return flow.age(periods);
+      return flow.decayUnusedLimit(periods);
     } finally {
       releaseLock();
     }
@@ -775,12 +788,13 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private void giveUp(
       LaneSend send, Outcome outcome, Reason reason, @Nullable TransportException failure) {
     send.state = State.OVER;
-    dispatcher.outcomes.failed(send, () -> send.failure(outcome, reason.why, failure));
+    dispatcher.outcomes.endAsFailed(
+        send, () -> send.createFailure(outcome, reason.explanation, failure));
     KeySendQueue queue = send.queue;
     chain.releaseNumber(send, outcome);
     if (queue != null) {
       queue.releaseNumber(send, outcome);
-      queue.stuck |= reason == Reason.DEADLINE;
+      queue.failedUntilDeadline |= reason == Reason.DEADLINE;
     }
   }
 
@@ -790,7 +804,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     acquireLock();
     try {
       if (send.lane() == this) {
-        return send.attempts.abandoned(send.state == State.IN_FLIGHT);
+        return send.attempts.outcomeIfAbandoned(send.state == State.IN_FLIGHT);
       }
     } finally {
       releaseLock();

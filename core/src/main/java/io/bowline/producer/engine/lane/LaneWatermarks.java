@@ -12,13 +12,14 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe.
  */
 final class LaneWatermarks {
-  private static final CompletableFuture<Void> NOTHING = CompletableFuture.completedFuture(null);
+  private static final CompletableFuture<Void> NO_WATERMARK_SENT =
+      CompletableFuture.completedFuture(null);
 
   final LaneId id;
   private final LaneSender lane;
   private final LaneChain chain;
   private final SendDispatcher dispatcher;
-  private final WatermarkSchedule marks = new WatermarkSchedule();
+  private final WatermarkSchedule schedule = new WatermarkSchedule();
 
   LaneWatermarks(LaneId id, LaneSender lane, LaneChain chain, SendDispatcher dispatcher) {
     this.id = id;
@@ -32,7 +33,7 @@ final class LaneWatermarks {
     lane.acquireLock();
     try {
       LaneNumber number = chain.watermark();
-      if (number != null && marks.beginIfDue(number, pace, dispatcher.clock.nanos())) {
+      if (number != null && schedule.beginIfDue(number, pace, dispatcher.clock.nanos())) {
         var unused = sendWatermark(number, pace, false);
       }
     } finally {
@@ -45,14 +46,14 @@ final class LaneWatermarks {
     lane.acquireLock();
     try {
       LaneNumber number = chain.watermark();
-      return number == null ? NOTHING : sendWatermark(number, pace, true);
+      return number == null ? NO_WATERMARK_SENT : sendWatermark(number, pace, true);
     } finally {
       lane.releaseLock();
     }
   }
 
   /** The last number such that it and all earlier ones have their outcome; 0 for none. */
-  long promised() {
+  long resolvedUpTo() {
     lane.acquireLock();
     try {
       LaneNumber number = chain.watermark();
@@ -65,7 +66,8 @@ final class LaneWatermarks {
   private CompletableFuture<Void> sendWatermark(LaneNumber number, Pace pace, boolean last) {
     ProducerInstance by = dispatcher.stamping.instance;
     long now = dispatcher.clock.millis();
-    Watermark mark = new Watermark(by.source(), by.epoch(), number, now, pace.withinMillis(), last);
+    Watermark mark =
+        new Watermark(by.source(), by.epoch(), number, now, pace.maxIntervalMillis(), last);
     return dispatcher.sendWatermark(id, mark, stored -> recordResult(number, stored));
   }
 
@@ -73,10 +75,10 @@ final class LaneWatermarks {
     lane.acquireLock();
     try {
       if (stored) {
-        marks.recordConfirm(number);
+        schedule.recordConfirm(number);
         chain.forgetAnnounced(number);
       } else {
-        marks.recordFailure();
+        schedule.recordFailure();
       }
     } finally {
       lane.releaseLock();

@@ -10,15 +10,15 @@ import java.util.function.Consumer;
 
 /** Divides the messages of a topic among one number of lanes. Thread-safe. */
 final class Routing implements LaneSend.Route {
-  private final Consumer<List<LaneSend>> topic;
+  private final Consumer<List<LaneSend>> rerouteToTopic;
   final List<LaneSender> lanes;
 
   volatile boolean replaced;
 
-  private final AtomicInteger turn = new AtomicInteger();
+  private final AtomicInteger rotationCounter = new AtomicInteger();
 
-  Routing(Consumer<List<LaneSend>> topic, List<LaneSender> lanes) {
-    this.topic = topic;
+  Routing(Consumer<List<LaneSend>> rerouteToTopic, List<LaneSender> lanes) {
+    this.rerouteToTopic = rerouteToTopic;
     this.lanes = List.copyOf(lanes);
   }
 
@@ -28,8 +28,8 @@ final class Routing implements LaneSend.Route {
   }
 
   @Override
-  public void divert(List<LaneSend> sends) {
-    topic.accept(sends);
+  public void reroute(List<LaneSend> sends) {
+    rerouteToTopic.accept(sends);
   }
 
   /** Gives a message its lane. */
@@ -54,7 +54,7 @@ final class Routing implements LaneSend.Route {
   /** The next lane for a message without a key. Paused lanes are skipped, unless all are paused. */
   private LaneSender nextInRotation() {
     for (int left = lanes.size(); ; left--) {
-      LaneSender lane = lanes.get(Math.floorMod(turn.getAndIncrement(), lanes.size()));
+      LaneSender lane = lanes.get(Math.floorMod(rotationCounter.getAndIncrement(), lanes.size()));
       if (left == 0 || !lane.isPaused()) {
         return lane;
       }

@@ -14,38 +14,40 @@ public final class SendChecks {
   /**
    * A deadline brings the next check forward, to no less than the interval divided by this number.
    */
-  private static final int SOONEST_PART = 16;
+  private static final int MIN_DELAY_DIVISOR = 16;
 
   private final SendDispatcher dispatcher;
   private final TopicLanes topics;
-  private final long interval;
-  private final AtomicBoolean planned = new AtomicBoolean();
-  private long agedAt;
+  private final long intervalNanos;
+  private final AtomicBoolean checkScheduled = new AtomicBoolean();
+  private long lastDecayNanos;
 
   public SendChecks(TopicLanes topics) {
     this.topics = topics;
     dispatcher = topics.dispatcher;
-    interval = dispatcher.times.checkInterval();
+    intervalNanos = dispatcher.timeLimits.checkIntervalNanos();
   }
 
   /** Starts the periodic checks unless they run; called for each send that enters the window. */
   public void start() {
-    scheduleCheck(interval);
+    scheduleCheck(intervalNanos);
   }
 
   private void scheduleCheck(long delay) {
-    if (!planned.get() && planned.compareAndSet(false, true)) {
-      dispatcher.threads.after(delay, this::checkAndReschedule);
+    if (!checkScheduled.get() && checkScheduled.compareAndSet(false, true)) {
+      dispatcher.threads.runAfter(delay, this::checkAndReschedule);
     }
   }
 
   private void checkAndReschedule() {
-    long delay = interval;
+    long delay = intervalNanos;
     try {
-      delay = Math.max(interval / SOONEST_PART, checkSendsAndLimits(dispatcher.clock.nanos()));
+      delay =
+          Math.max(
+              intervalNanos / MIN_DELAY_DIVISOR, checkSendsAndLimits(dispatcher.clock.nanos()));
     } finally {
-      planned.set(false);
-      if (dispatcher.outcomes.window.messages() > 0 || !limitsAreRested()) {
+      checkScheduled.set(false);
+      if (dispatcher.outcomes.window.messages() > 0 || !areAllAtIdleLimit()) {
         scheduleCheck(delay);
       }
     }
@@ -53,28 +55,29 @@ public final class SendChecks {
 
   /** Returns the time until the next check. */
   private long checkSendsAndLimits(long now) {
-    ProducerFlow.Progress progress = dispatcher.flow.check(now);
-    Set<LaneSend.Lane> lanes = new LinkedHashSet<>(topics.used().toList());
-    long next = interval;
-    for (LaneSend send : dispatcher.outcomes.open()) {
+    ProducerFlow.Progress progress = dispatcher.flow.takeProgressSinceCheck(now);
+    Set<LaneSend.Lane> lanes = new LinkedHashSet<>(topics.lanesInUse().toList());
+    long next = intervalNanos;
+    for (LaneSend send : dispatcher.outcomes.unresolvedSends()) {
       LaneSend.Lane lane = send.lane();
       lanes.add(lane); // its topic may have fewer lanes by now
       next = Math.min(next, lane.expireAttempt(send, progress, now));
     }
     lanes.forEach(lane -> lane.expireWaitingSends(now));
-    long periods = (now - agedAt) / interval;
+    long periods = (now - lastDecayNanos) / intervalNanos;
     if (periods > 0) {
-      agedAt = now;
+      lastDecayNanos = now;
       long peak = 0;
       for (LaneSend.Lane lane : lanes) {
         peak += lane.decayLimit(periods);
       }
-      dispatcher.flow.age(peak, periods);
+      dispatcher.flow.decayUnusedLimit(peak, periods);
     }
     return next;
   }
 
-  private boolean limitsAreRested() {
-    return dispatcher.flow.isRested() && topics.used().allMatch(lane -> lane.flow.isRested());
+  private boolean areAllAtIdleLimit() {
+    return dispatcher.flow.isAtIdleLimit()
+        && topics.lanesInUse().allMatch(lane -> lane.flow.isAtIdleLimit());
   }
 }

@@ -32,7 +32,7 @@ final class SendDispatcher {
   private static final Logger log = LoggerFactory.getLogger(SendDispatcher.class);
 
   /** The longest back-off between two probes of a paused lane: 5 s. */
-  private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long MAX_PROBE_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
    * A key counts as busy if this many of its messages in a row have waited, the last one for at
@@ -46,7 +46,7 @@ final class SendDispatcher {
   final SendOutcomes<LaneSend> outcomes;
   final SendThreads threads;
   final SteadyClock clock;
-  final SendTimes times;
+  final SendTimes timeLimits;
   final boolean ordersLanes;
   final ProducerFlow flow;
 
@@ -54,11 +54,11 @@ final class SendDispatcher {
   final RandomGenerator random;
 
   /** Receives the topics of messages that were proven not stored, on any thread. */
-  final Consumer<String> notStored;
+  final Consumer<String> onNotStored;
 
   private final Transport transport;
   private final Retry retry;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   SendDispatcher(
       Connected broker,
@@ -66,19 +66,19 @@ final class SendDispatcher {
       Stamping stamping,
       SendOutcomes<LaneSend> outcomes,
       SendThreads threads,
-      Consumer<String> notStored) {
+      Consumer<String> onNotStored) {
     this.transport = broker.transport();
     this.clock = broker.machine().clock();
     this.random = broker.machine().random();
     this.stamping = stamping;
     this.outcomes = outcomes;
     this.threads = threads;
-    this.notStored = notStored;
+    this.onNotStored = onNotStored;
     this.retry = settings.retry();
     this.ordersLanes = settings.orderPerLane();
-    this.times = SendTimes.of(settings);
+    this.timeLimits = SendTimes.of(settings);
     long timeout = SteadyClock.nanos(settings.confirmTimeout());
-    this.flow = new ProducerFlow(settings.window(), timeout, clock, threads::soon);
+    this.flow = new ProducerFlow(settings.window(), timeout, clock, threads::runOnProgressThread);
   }
 
   /**
@@ -89,30 +89,30 @@ final class SendDispatcher {
   CompletableFuture<Void> sendWatermark(LaneId laneId, Watermark mark, Consumer<Boolean> stored) {
     MarkResult result = new MarkResult(laneId, stored);
     handOver(stamping.buildWatermark(laneId, mark), result);
-    return result.ended;
+    return result.completion;
   }
 
   /** Receives the result of a watermark. */
   private final class MarkResult implements SendCallback {
     private final LaneId laneId;
-    private final Consumer<Boolean> stored;
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final Consumer<Boolean> onResult;
+    private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
-    MarkResult(LaneId laneId, Consumer<Boolean> stored) {
+    MarkResult(LaneId laneId, Consumer<Boolean> onResult) {
       this.laneId = laneId;
-      this.stored = stored;
+      this.onResult = onResult;
     }
 
     @Override
     public void confirmed(Receipt receipt) {
-      threads.soon(() -> reportResult(true));
+      threads.runOnProgressThread(() -> reportResult(true));
     }
 
     @Override
     public void failed(TransportException failure) {
-      threads.soon(
+      threads.runOnProgressThread(
           () -> {
-            if (warnings.allows(laneId.topic() + " watermark")) {
+            if (warningThrottle.allows(laneId.topic() + " watermark")) {
               log.warn(
                   "A watermark of lane {} of {} was not confirmed; the next one says the same."
                       + " Logged at most once a minute",
@@ -125,8 +125,8 @@ final class SendDispatcher {
     }
 
     private void reportResult(boolean isStored) {
-      stored.accept(isStored);
-      ended.complete(null);
+      onResult.accept(isStored);
+      completion.complete(null);
     }
   }
 
@@ -143,17 +143,17 @@ final class SendDispatcher {
   }
 
   void reportRetry(LaneSend send, TransportException failure) {
-    outcomes.retrying(send);
+    outcomes.countRetry(send);
     log.debug(
         "Message {} is sent again after try {}",
-        UserText.escaped(send.id),
+        UserText.escape(send.id),
         send.attempts.count(),
         failure);
   }
 
   /** Runs a task when a paused lane may be probed next; logs the pause once a probe has failed. */
   void planProbe(LaneId laneId, int failedProbes, TransportException failure, Runnable due) {
-    if (failedProbes > 0 && warnings.allows(laneId.topic() + " paused")) {
+    if (failedProbes > 0 && warningThrottle.allows(laneId.topic() + " paused")) {
       log.warn(
           "Lane {} of topic {} is paused, since its sends fail repeatedly. One message at a time is"
               + " tried, and the others wait until one is confirmed. Logged at most once a minute"
@@ -163,7 +163,7 @@ final class SendDispatcher {
           failure.getMessage());
     }
     long delay = SteadyClock.nanos(retry.delayAfter(failedProbes + 1, random));
-    threads.again(Math.min(delay, LONGEST_PAUSE_NANOS), due);
+    threads.scheduleRetry(Math.min(delay, MAX_PROBE_DELAY_NANOS), due);
   }
 
   /**
@@ -172,13 +172,13 @@ final class SendDispatcher {
    * @param id its id, or empty
    */
   void reportReordering(String topic, String id, long keyNumber) {
-    outcomes.reordered(topic);
-    if (warnings.allows(topic)) {
+    outcomes.countReordering(topic);
+    if (warningThrottle.allows(topic)) {
       log.warn(
           "{} to topic {}, number {} of its key, was confirmed after later ones of the key:"
               + " consumers may see it behind them. Order.STRICT keeps them apart, unless the topic"
               + " was created again",
-          id.isEmpty() ? "A message" : "Message " + UserText.escaped(id),
+          id.isEmpty() ? "A message" : "Message " + UserText.escape(id),
           topic,
           keyNumber);
     }
@@ -186,10 +186,10 @@ final class SendDispatcher {
 
   /** Counts a message that waited for the outcome of the one before it, and logs a busy key. */
   void reportWaitForKey(String topic, long nanos, int inARow) {
-    outcomes.waitedForKey(topic);
+    outcomes.countWaitForKey(topic);
     if (inARow >= BUSY_KEY_MESSAGES
         && nanos >= BUSY_KEY_NANOS
-        && warnings.allows(topic + " busy")) {
+        && warningThrottle.allows(topic + " busy")) {
       log.warn(
           "A message to topic {} waited {} ms behind others of its key: to keep their order on this"
               + " broker, a key sends one message per round trip. Spread the messages over more"

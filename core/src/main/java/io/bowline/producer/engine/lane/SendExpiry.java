@@ -31,11 +31,13 @@ final class SendExpiry {
     if (send.state == State.FAILED) {
       return !attempts.mayTry(now);
     }
-    boolean waited = now - attempts.accepted() > times.checkInterval();
-    if (waited && !times.fixed() && (send.queue == null || !send.queue.stuck)) {
-      attempts.accepted(Math.max(attempts.accepted(), flow.lastConfirm(now)));
+    boolean waited = now - attempts.deadlineStartNanos() > times.checkIntervalNanos();
+    if (waited
+        && !times.deadlineSetByUser()
+        && (send.queue == null || !send.queue.failedUntilDeadline)) {
+      attempts.startDeadlineAt(Math.max(attempts.deadlineStartNanos(), flow.lastConfirmNanos(now)));
     }
-    return now - attempts.accepted() > times.firstTry();
+    return now - attempts.deadlineStartNanos() > times.firstAttemptWithinNanos();
   }
 
   /**
@@ -45,7 +47,8 @@ final class SendExpiry {
     if (laneIsPaused) {
       return Reason.PAUSED;
     }
-    boolean heldByKey = send.queue != null && (send.queue.stuck || flow.isOpen());
+    boolean heldByKey =
+        send.queue != null && (send.queue.failedUntilDeadline || flow.canHandOver());
     return heldByKey ? Reason.HELD_BACK : Reason.NO_TURN;
   }
 
@@ -54,18 +57,21 @@ final class SendExpiry {
    * expired. Returns null if it may go on.
    */
   @Nullable Reason checkAttempt(LaneSend send, ProducerFlow.Progress progress, long now) {
-    if (send.tryBegan >= progress.oldest()) {
-      send.progressAt = Math.max(send.progressAt, progress.at());
+    if (send.attemptStartNanos >= progress.oldestAttemptNanos()) {
+      send.lastProgressNanos = Math.max(send.lastProgressNanos, progress.lastConfirmNanos());
     }
     if (nanosUntilDeadline(send, now) < 0) {
       return Reason.UNANSWERED;
     }
-    return now - send.progressAt > times.overdue() ? Reason.OVERDUE : null;
+    return now - send.lastProgressNanos > times.overdueAfterNanos() ? Reason.OVERDUE : null;
   }
 
   /** The time until the deadline ends an attempt in flight; the largest value if it never will. */
   long nanosUntilDeadline(LaneSend send, long now) {
-    boolean deadlineApplies = times.fixed() || send.progressAt == send.tryBegan;
-    return deadlineApplies ? times.deadline() - (now - send.attempts.accepted()) : Long.MAX_VALUE;
+    boolean deadlineApplies =
+        times.deadlineSetByUser() || send.lastProgressNanos == send.attemptStartNanos;
+    return deadlineApplies
+        ? times.deadlineNanos() - (now - send.attempts.deadlineStartNanos())
+        : Long.MAX_VALUE;
   }
 }

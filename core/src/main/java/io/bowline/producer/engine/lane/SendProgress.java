@@ -20,56 +20,59 @@ public final class SendProgress {
 
   private final TopicLanes topics;
   private final SendThreads threads;
-  private final Pace pace;
-  private final @Nullable SentLogWriter sent;
+  private final Pace watermarkIntervals;
+  private final @Nullable SentLogWriter sentLogWriter;
   private final AtomicBoolean ended = new AtomicBoolean();
 
   public SendProgress(ProducerSettings settings, TopicLanes topics) {
     this.topics = topics;
     threads = topics.dispatcher.threads;
     long overdue = SteadyClock.nanos(settings.confirmTimeout().multipliedBy(2));
-    pace = new Pace(SteadyClock.nanos(settings.watermarks()), overdue);
-    sent = settings.sent() == null ? null : new SentLogWriter(settings.sent(), topics);
+    watermarkIntervals = new Pace(SteadyClock.nanos(settings.watermarkInterval()), overdue);
+    sentLogWriter =
+        settings.sentLogSettings() == null
+            ? null
+            : new SentLogWriter(settings.sentLogSettings(), topics);
   }
 
   public void start() {
-    if (pace.interval() > 0) {
-      threads.after(pace.interval(), this::sendDueWatermarks);
+    if (watermarkIntervals.intervalNanos() > 0) {
+      threads.runAfter(watermarkIntervals.intervalNanos(), this::sendDueWatermarks);
     }
-    if (sent != null) {
-      sent.planWrite();
+    if (sentLogWriter != null) {
+      sentLogWriter.planWrite();
     }
   }
 
   private void sendDueWatermarks() {
     try {
-      topics.used().forEach(lane -> lane.watermarks.sendIfDue(pace));
+      topics.lanesInUse().forEach(lane -> lane.watermarks.sendIfDue(watermarkIntervals));
     } finally {
-      threads.after(pace.interval(), this::sendDueWatermarks);
+      threads.runAfter(watermarkIntervals.intervalNanos(), this::sendDueWatermarks);
     }
   }
 
   /** Writes the last reports, once; waits at most this long for each. */
-  public void end(Duration longest) {
+  public void writeLastReports(Duration longest) {
     if (ended.getAndSet(true)) {
       return; // the producer's threads may have ended as well
     }
-    if (pace.interval() > 0) {
+    if (watermarkIntervals.intervalNanos() > 0) {
       sendLastWatermarks(longest);
     }
-    if (sent != null) {
-      sent.writeLast(longest);
+    if (sentLogWriter != null) {
+      sentLogWriter.writeLast(longest);
     }
   }
 
   private void sendLastWatermarks(Duration longest) {
     CompletableFuture<?>[] last =
         topics
-            .used()
-            .map(lane -> lane.watermarks.sendLast(pace))
+            .lanesInUse()
+            .map(lane -> lane.watermarks.sendLast(watermarkIntervals))
             .toArray(CompletableFuture<?>[]::new);
     try {
-      threads.get(CompletableFuture.allOf(last), longest);
+      threads.awaitResult(CompletableFuture.allOf(last), longest);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {

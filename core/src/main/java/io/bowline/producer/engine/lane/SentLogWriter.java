@@ -24,18 +24,18 @@ import org.slf4j.LoggerFactory;
 final class SentLogWriter {
   private static final Logger log = LoggerFactory.getLogger(SentLogWriter.class);
 
-  private final SentTo to;
+  private final SentTo logSettings;
   private final ProducerInstance instance;
   private final TopicLanes topics;
   private final SendThreads threads;
   private final SteadyClock clock;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** The last number recorded for each lane; guarded by this. */
-  private final Map<LaneId, Long> written = new HashMap<>();
+  private final Map<LaneId, Long> lastWrittenByLane = new HashMap<>();
 
-  SentLogWriter(SentTo to, TopicLanes topics) {
-    this.to = to;
+  SentLogWriter(SentTo logSettings, TopicLanes topics) {
+    this.logSettings = logSettings;
     this.topics = topics;
     instance = topics.dispatcher.stamping.instance;
     threads = topics.dispatcher.threads;
@@ -43,8 +43,9 @@ final class SentLogWriter {
   }
 
   void planWrite() {
-    threads.after(
-        SteadyClock.nanos(to.every()), () -> threads.lookups().execute(this::writeAndPlan));
+    threads.runAfter(
+        SteadyClock.nanos(logSettings.writeInterval()),
+        () -> threads.lookupExecutor().execute(this::writeAndPlan));
   }
 
   private void writeAndPlan() {
@@ -60,12 +61,12 @@ final class SentLogWriter {
     Map<LaneId, Long> progress = new HashMap<>();
     List<SentMark> marks = new ArrayList<>();
     topics
-        .used()
+        .lanesInUse()
         .forEach(
             lane -> {
-              long number = lane.watermarks.promised();
+              long number = lane.watermarks.resolvedUpTo();
               LaneId id = lane.watermarks.id;
-              if (number > written.getOrDefault(id, 0L)) {
+              if (number > lastWrittenByLane.getOrDefault(id, 0L)) {
                 progress.put(id, number);
                 marks.add(new SentMark(chainOf(id), number, now));
               }
@@ -74,15 +75,15 @@ final class SentLogWriter {
       return;
     }
     try {
-      to.log().add(marks);
-      written.putAll(progress);
+      logSettings.log().add(marks);
+      lastWrittenByLane.putAll(progress);
     } catch (RuntimeException failure) {
-      if (warnings.allows("log")) {
+      if (warningThrottle.allows("log")) {
         log.warn(
             "The log of what {} sent cannot be written; it is retried every {}. Messages are not"
                 + " affected. Logged at most once a minute",
             instance.source(),
-            to.every(),
+            logSettings.writeInterval(),
             failure);
       }
     }
@@ -95,7 +96,8 @@ final class SentLogWriter {
   /** Writes the last record; waits at most this long. */
   void writeLast(Duration longest) {
     try {
-      threads.get(CompletableFuture.runAsync(this::writeProgress, threads.lookups()), longest);
+      threads.awaitResult(
+          CompletableFuture.runAsync(this::writeProgress, threads.lookupExecutor()), longest);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {

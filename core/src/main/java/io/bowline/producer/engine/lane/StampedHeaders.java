@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class StampedHeaders extends AbstractMap<String, String> implements EncodedHeaders {
   private final byte[] stamp;
   private final Map<String, String> userHeaders;
-  private volatile @Nullable Map<String, String> texts;
+  private volatile @Nullable Map<String, String> decodedHeaders;
 
   StampedHeaders(byte[] stamp, Map<String, String> userHeaders) {
     this.stamp = stamp;
@@ -48,15 +48,15 @@ final class StampedHeaders extends AbstractMap<String, String> implements Encode
 
   @Override
   public Set<Entry<String, String>> entrySet() {
-    Map<String, String> known = texts;
+    Map<String, String> known = decodedHeaders;
     if (known == null) {
-      known = texts();
-      texts = known;
+      known = decodeHeaders();
+      decodedHeaders = known;
     }
     return known.entrySet();
   }
 
-  private Map<String, String> texts() {
+  private Map<String, String> decodeHeaders() {
     String text = new String(stamp, UTF_8);
     if (userHeaders.isEmpty()) {
       return Map.of(StampCodec.HEADER, text);

@@ -15,12 +15,12 @@ final class Stamping {
   private static final byte[] NO_BODY = {};
 
   final ProducerInstance instance;
-  private final StampCodec.Writer stamps;
-  private final AtomicLong watermarks = new AtomicLong();
+  private final StampCodec.Writer stampWriter;
+  private final AtomicLong watermarkCount = new AtomicLong();
 
   Stamping(ProducerInstance instance) {
     this.instance = instance;
-    stamps = StampCodec.writer(instance.source(), instance.epoch());
+    stampWriter = StampCodec.writer(instance.source(), instance.epoch());
   }
 
   /**
@@ -30,7 +30,7 @@ final class Stamping {
    */
   Outgoing stampMessage(LaneSend send, LaneId laneId, StampText text) {
     Message message = send.message;
-    byte[] stamp = stamps.write(text, send.id, send.keyNumber, send.laneNumber, send.digest);
+    byte[] stamp = stampWriter.write(text, send.id, send.keyNumber, send.laneNumber, send.digest);
     return new Outgoing(
         send.id,
         laneId.topic(),
@@ -43,7 +43,7 @@ final class Stamping {
 
   /** The watermark as it is handed to the transport. */
   Outgoing buildWatermark(LaneId laneId, Watermark mark) {
-    String id = Long.toHexString(instance.epoch()) + "-w" + watermarks.incrementAndGet();
+    String id = Long.toHexString(instance.epoch()) + "-w" + watermarkCount.incrementAndGet();
     Map<String, String> headers = Map.of(Watermark.HEADER, mark.text());
     return new Outgoing(id, laneId.topic(), laneId.lane(), null, headers, NO_BODY);
   }

@@ -34,23 +34,23 @@ public final class TopicLanes {
   private static final Logger log = LoggerFactory.getLogger(TopicLanes.class);
 
   /** After failures, the number of lanes is asked for again at most once in this time. */
-  private static final long RECOUNT_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long RECOUNT_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Transport transport;
   final SendDispatcher dispatcher;
   private final SendThreads threads;
-  private final KeyOptions keys;
+  private final KeyOptions keyOptions;
   private final KeyMemory keyMemory;
-  private final LaneCounts counts;
+  private final LaneCounts laneCounts;
 
   /** The topics that have lanes. */
-  private final Map<String, TopicRoute> known = new ConcurrentHashMap<>();
+  private final Map<String, TopicRoute> routesByTopic = new ConcurrentHashMap<>();
 
   /** The lookups that messages need, running or ended. */
   private final Map<String, CompletableFuture<TopicRoute>> lookups = new ConcurrentHashMap<>();
 
   /** Topics whose lanes are being asked for again, or were a moment ago. */
-  private final Set<String> recounted = ConcurrentHashMap.newKeySet();
+  private final Set<String> recentlyRecountedTopics = ConcurrentHashMap.newKeySet();
 
   private final AtomicBoolean checksPlanned = new AtomicBoolean();
   private volatile boolean closed;
@@ -68,18 +68,18 @@ public final class TopicLanes {
     boolean pipelined =
         transport.keepsStrictOrder()
             || (settings.order() == Order.PIPELINED && transport.keepsPipelinedOrder());
-    keys =
+    keyOptions =
         new KeyOptions(
             pipelined ? Integer.MAX_VALUE : 1,
-            settings.sequences() != null || settings.numbersGiven());
+            settings.sequences() != null || settings.messagesComeNumbered());
     dispatcher =
         new SendDispatcher(
             broker, settings, new Stamping(instance), outcomes, threads, this::recountLanes);
-    counts = new LaneCounts(broker, settings.confirmTimeout(), outcomes);
+    laneCounts = new LaneCounts(broker, settings.confirmTimeout(), outcomes);
   }
 
   /** Gives a message its lane, by key or in rotation; false if its topic is not known yet. */
-  public boolean routeNow(LaneSend send) {
+  public boolean tryRouteWithoutLookup(LaneSend send) {
     CompletableFuture<TopicRoute> lookup = lookups.get(send.message.topic());
     if (lookup == null || !lookup.isDone() || lookup.isCompletedExceptionally()) {
       return false;
@@ -106,7 +106,7 @@ public final class TopicLanes {
       }
     }
     try {
-      return lookup.isDone() ? lookup.get() : threads.get(lookup, longest);
+      return lookup.isDone() ? lookup.get() : threads.awaitResult(lookup, longest);
     } catch (ExecutionException failure) {
       lookups.remove(name, lookup);
       throw TransportException.of(failure);
@@ -119,25 +119,26 @@ public final class TopicLanes {
   }
 
   private CompletableFuture<TopicRoute> startLookup(String name) {
-    return CompletableFuture.supplyAsync(() -> lookUpTopic(name), threads.newTopics());
+    return CompletableFuture.supplyAsync(() -> lookUpTopic(name), threads.newTopicExecutor());
   }
 
   private TopicRoute lookUpTopic(String name) {
     while (true) {
       TopicRoute topic =
-          known.computeIfAbsent(name, first -> new TopicRoute(name, dispatcher, keys, keyMemory));
-      topic.changing.lock();
+          routesByTopic.computeIfAbsent(
+              name, first -> new TopicRoute(name, dispatcher, keyOptions, keyMemory));
+      topic.laneChangeLock.lock();
       try {
-        if (known.get(name) == topic) { // otherwise another lookup has failed meanwhile
-          counts.prepareTopic(topic);
+        if (routesByTopic.get(name) == topic) { // otherwise another lookup has failed meanwhile
+          laneCounts.prepareTopic(topic);
           transport.capability(Growable.class).ifPresent(this::planChecks);
           return topic;
         }
       } finally {
-        if (topic.count() == 0) {
-          known.remove(name, topic);
+        if (topic.laneCount() == 0) {
+          routesByTopic.remove(name, topic);
         }
-        topic.changing.unlock();
+        topic.laneChangeLock.unlock();
       }
     }
   }
@@ -151,22 +152,23 @@ public final class TopicLanes {
 
   /** The last failure since the last confirm in a lane: see {@link TopicRoute#lastFailure}. */
   public Optional<TransportException> lastFailure(String topic, int lane) {
-    return Optional.ofNullable(known.get(topic)).flatMap(route -> route.lastFailure(lane));
+    return Optional.ofNullable(routesByTopic.get(topic)).flatMap(route -> route.lastFailure(lane));
   }
 
   private void planChecks(Growable broker) {
     if (checksPlanned.compareAndSet(false, true)) {
-      threads.after(
+      threads.runAfter(
           SteadyClock.nanos(broker.checkInterval()),
-          () -> threads.lookups().execute(() -> checkTopicsForGrowth(broker)));
+          () -> threads.lookupExecutor().execute(() -> checkTopicsForGrowth(broker)));
     }
   }
 
   private void checkTopicsForGrowth(Growable broker) {
     try {
-      known
+      routesByTopic
           .values()
-          .forEach(topic -> runUnlessLookupRuns(topic, () -> counts.moveIfGrown(broker, topic)));
+          .forEach(
+              topic -> runUnlessLookupRuns(topic, () -> laneCounts.moveIfGrown(broker, topic)));
     } finally {
       checksPlanned.set(false);
       planChecks(broker);
@@ -175,25 +177,26 @@ public final class TopicLanes {
 
   /** Asks again for the number of lanes, after a message could not be stored. */
   private void recountLanes(String name) {
-    TopicRoute topic = known.get(name);
-    if (topic == null || !recounted.add(name)) {
+    TopicRoute topic = routesByTopic.get(name);
+    if (topic == null || !recentlyRecountedTopics.add(name)) {
       return;
     }
     threads
-        .lookups()
+        .lookupExecutor()
         .execute(
             () -> {
               try {
-                runUnlessLookupRuns(topic, () -> counts.shrinkIfRecreated(topic));
+                runUnlessLookupRuns(topic, () -> laneCounts.shrinkIfRecreated(topic));
               } finally {
-                threads.again(RECOUNT_NANOS, () -> recounted.remove(name));
+                threads.scheduleRetry(
+                    RECOUNT_INTERVAL_NANOS, () -> recentlyRecountedTopics.remove(name));
               }
             });
   }
 
   /** Runs a lookup for which no message waits, unless another one is running. */
   private void runUnlessLookupRuns(TopicRoute topic, Runnable lookup) {
-    if (closed || topic.count() == 0 || !topic.changing.tryLock()) {
+    if (closed || topic.laneCount() == 0 || !topic.laneChangeLock.tryLock()) {
       return;
     }
     try {
@@ -201,18 +204,19 @@ public final class TopicLanes {
     } catch (RuntimeException e) {
       log.debug("The lanes of topic {} are not known now", topic.name, e);
     } finally {
-      topic.changing.unlock();
+      topic.laneChangeLock.unlock();
     }
   }
 
-  Stream<LaneSender> used() {
-    return known.values().stream().flatMap(topic -> topic.routing().lanes.stream());
+  Stream<LaneSender> lanesInUse() {
+    return routesByTopic.values().stream().flatMap(topic -> topic.routing().lanes.stream());
   }
 
   /** Registers the gauges of the adaptive limit and of paused lanes. */
-  public void measure(SendMeters meters) {
-    meters.limit(dispatcher.flow::limitMessages, dispatcher.flow::limitBytes);
-    meters.pausedLanes(() -> (double) used().filter(LaneSender::isPaused).count());
+  public void registerGauges(SendMeters meters) {
+    meters.registerLimitGauges(dispatcher.flow::limitMessages, dispatcher.flow::limitBytes);
+    meters.registerPausedLanesGauge(
+        () -> (double) lanesInUse().filter(LaneSender::isPaused).count());
   }
 
   /** Fails everything that waits for an answer. */

@@ -22,28 +22,28 @@ final class TopicRoute {
   final String name;
 
   /** The lock that is held for the whole of a lookup, or of a move to another number of lanes. */
-  final ReentrantLock changing = new ReentrantLock();
+  final ReentrantLock laneChangeLock = new ReentrantLock();
 
   private final SendDispatcher dispatcher;
-  private final KeyOptions keys;
+  private final KeyOptions keyOptions;
   private final KeyMemory memory;
 
   /**
    * All lanes that the topic ever had. Unused ones stay, since their numbers must never start
    * again.
    */
-  private final List<LaneSender> all = new ArrayList<>();
+  private final List<LaneSender> allLanes = new ArrayList<>();
 
-  private final List<LaneSend> held = new ArrayList<>();
+  private final List<LaneSend> heldSends = new ArrayList<>();
   private boolean holding;
-  private OptionalLong grewAt = OptionalLong.empty();
+  private OptionalLong grewAtNanos = OptionalLong.empty();
   private volatile Routing routing = new Routing(this::holdOrReroute, List.of());
 
-  TopicRoute(String name, SendDispatcher dispatcher, KeyOptions keys, KeyMemory memory) {
+  TopicRoute(String name, SendDispatcher dispatcher, KeyOptions keyOptions, KeyMemory memory) {
     this.memory = memory;
     this.name = name;
     this.dispatcher = dispatcher;
-    this.keys = keys;
+    this.keyOptions = keyOptions;
   }
 
   Routing routing() {
@@ -51,25 +51,27 @@ final class TopicRoute {
   }
 
   /** The number of lanes in use; 0 before the first lookup. */
-  int count() {
+  int laneCount() {
     return routing.lanes.size();
   }
 
   synchronized boolean grewWithin(Duration time) {
-    return grewAt.isPresent()
-        && dispatcher.clock.nanos() - grewAt.getAsLong() < SteadyClock.nanos(time);
+    return grewAtNanos.isPresent()
+        && dispatcher.clock.nanos() - grewAtNanos.getAsLong() < SteadyClock.nanos(time);
   }
 
-  /** From now on, no lane accepts a message until {@link #resume}. */
-  synchronized void hold() {
+  /** From now on, no lane accepts a message until {@link #resumeWithLaneCount}. */
+  synchronized void holdNewSends() {
     holding = true;
-    all.forEach(lane -> lane.setRouting(null));
+    allLanes.forEach(lane -> lane.setRouting(null));
   }
 
   /** The messages with a key that lanes have accepted, and that have no outcome. */
-  List<LaneSend> unresolved() {
-    return dispatcher.outcomes.open().stream()
-        .filter(send -> send.key != null && send.arrival != 0 && name.equals(send.message.topic()))
+  List<LaneSend> unresolvedKeyedSends() {
+    return dispatcher.outcomes.unresolvedSends().stream()
+        .filter(
+            send ->
+                send.key != null && send.arrivalNumber != 0 && name.equals(send.message.topic()))
         .toList();
   }
 
@@ -78,7 +80,7 @@ final class TopicRoute {
    */
   private synchronized void holdOrReroute(List<LaneSend> sends) {
     if (holding) {
-      held.addAll(sends);
+      heldSends.addAll(sends);
     } else {
       sends.forEach(this::rerouteSend);
     }
@@ -86,49 +88,52 @@ final class TopicRoute {
 
   /**
    * Continues with this number of lanes. If it is higher, the keys take their numbers with them, so
-   * nothing may be {@link #unresolved}.
+   * nothing may be {@link #unresolvedKeyedSends}.
    */
-  synchronized void resume(int count) {
-    if (count != count()) {
+  synchronized void resumeWithLaneCount(int count) {
+    if (count != laneCount()) {
       addLanes(count);
-      if (count > count() && count() > 0) {
+      if (count > laneCount() && laneCount() > 0) {
         moveKeys(count);
-        grewAt = OptionalLong.of(dispatcher.clock.nanos());
+        grewAtNanos = OptionalLong.of(dispatcher.clock.nanos());
       }
       routing.replaced = true;
-      routing = new Routing(this::holdOrReroute, all.subList(0, count));
+      routing = new Routing(this::holdOrReroute, allLanes.subList(0, count));
     }
     holding = false;
     try {
-      held.forEach(this::rerouteSend);
+      heldSends.forEach(this::rerouteSend);
     } finally {
-      held.clear();
+      heldSends.clear();
       routing.lanes.forEach(lane -> lane.setRouting(routing));
     }
   }
 
   private void addLanes(int count) {
-    while (all.size() < count) {
+    while (allLanes.size() < count) {
       WindowShare share =
-          all.isEmpty() ? WindowShare.ofFirstLane() : all.get(0).share.ofLane(all.size());
-      LaneId id = new LaneId(name, all.size());
-      LaneSender lane = new LaneSender(id, dispatcher, new KeySendQueues(memory, keys), share);
-      all.add(lane);
+          allLanes.isEmpty()
+              ? WindowShare.ofFirstLane()
+              : allLanes.get(0).share.ofLane(allLanes.size());
+      LaneId id = new LaneId(name, allLanes.size());
+      LaneSender lane =
+          new LaneSender(id, dispatcher, new KeySendQueues(memory, keyOptions), share);
+      allLanes.add(lane);
       memory.addLane(lane::forgetSomeKeys);
     }
-    all.forEach(lane -> lane.share.topicHas(count));
+    allLanes.forEach(lane -> lane.share.setTopicLaneCount(count));
   }
 
   /** If the numbers of a key started again in its new lane, a version guard would discard them. */
   private void moveKeys(int count) {
     KeySendQueues.Moving moving = new KeySendQueues.Moving(count);
-    for (int lane = 0; lane < all.size(); lane++) {
+    for (int lane = 0; lane < allLanes.size(); lane++) {
       int number = lane;
-      all.get(lane).updateKeys(queues -> queues.moveOut(number, moving));
+      allLanes.get(lane).updateKeys(queues -> queues.moveOutKeysOfOtherLanes(number, moving));
     }
     for (int lane = 0; lane < count; lane++) {
       int number = lane;
-      all.get(lane).updateKeys(queues -> queues.moveIn(number, moving));
+      allLanes.get(lane).updateKeys(queues -> queues.moveInOwnKeys(number, moving));
     }
   }
 
@@ -140,9 +145,9 @@ final class TopicRoute {
 
   /** The last failure since the last confirm in a lane; in any, if the lane is negative. */
   synchronized Optional<TransportException> lastFailure(int lane) {
-    return IntStream.range(0, all.size())
+    return IntStream.range(0, allLanes.size())
         .filter(one -> lane < 0 || one == lane)
-        .mapToObj(one -> all.get(one).lastFailure())
+        .mapToObj(one -> allLanes.get(one).lastFailure())
         .filter(Objects::nonNull)
         .findFirst();
   }

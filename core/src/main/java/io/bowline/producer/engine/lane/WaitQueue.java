@@ -14,13 +14,13 @@ import java.util.function.Predicate;
  * the lock of its lane.
  */
 final class WaitQueue {
-  private static final Comparator<LaneSend> OLDEST =
-      (one, other) -> Long.compare(one.arrival, other.arrival);
-  private static final Comparator<LaneSend> LEAST_TRIED =
-      Comparator.<LaneSend>comparingInt(send -> send.attempts.count()).thenComparing(OLDEST);
+  private static final Comparator<LaneSend> OLDEST_FIRST =
+      (one, other) -> Long.compare(one.arrivalNumber, other.arrivalNumber);
+  private static final Comparator<LaneSend> LEAST_TRIED_FIRST =
+      Comparator.<LaneSend>comparingInt(send -> send.attempts.count()).thenComparing(OLDEST_FIRST);
 
-  private final PriorityQueue<LaneSend> entries = new PriorityQueue<>(OLDEST);
-  private int untried;
+  private final PriorityQueue<LaneSend> entries = new PriorityQueue<>(OLDEST_FIRST);
+  private int untriedCount;
 
   boolean isEmpty() {
     return entries.isEmpty();
@@ -28,7 +28,7 @@ final class WaitQueue {
 
   /** Whether a message waits for its first attempt. */
   boolean hasUntried() {
-    return untried > 0;
+    return untriedCount > 0;
   }
 
   void add(LaneSend send) {
@@ -45,7 +45,7 @@ final class WaitQueue {
    * one that always fails stops no other.
    */
   LaneSend removeLeastTried() {
-    LaneSend least = Collections.min(entries, LEAST_TRIED);
+    LaneSend least = Collections.min(entries, LEAST_TRIED_FIRST);
     entries.remove(least);
     return updateCounts(least, false);
   }
@@ -54,16 +54,16 @@ final class WaitQueue {
   List<LaneSend> remove(Predicate<LaneSend> which) {
     List<LaneSend> removed = new ArrayList<>();
     entries.removeIf(send -> which.test(send) && removed.add(updateCounts(send, false)));
-    removed.sort(OLDEST);
+    removed.sort(OLDEST_FIRST);
     return removed;
   }
 
   private LaneSend updateCounts(LaneSend send, boolean added) {
     if (send.attempts.count() == 0) {
-      untried += added ? 1 : -1;
+      untriedCount += added ? 1 : -1;
     }
     if (send.queue != null) {
-      send.queue.queued = added;
+      send.queue.inWaitQueue = added;
     }
     return send;
   }

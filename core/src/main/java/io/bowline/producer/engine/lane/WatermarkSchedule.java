@@ -12,30 +12,31 @@ final class WatermarkSchedule {
   static final int IDLE_INTERVALS = 3;
 
   /** The last number that a stored watermark covers. */
-  private long announced = -1;
+  private long lastAnnouncedNumber = -1;
 
-  private long announcedAt;
+  private long announcedAtNanos;
   private boolean inFlight;
-  private long givenAt;
+  private long handedOverAtNanos;
 
   /** Whether to hand over this watermark now; if so, it is in flight. */
   boolean beginIfDue(LaneNumber mark, Pace pace, long now) {
-    boolean waits = inFlight && now - givenAt < pace.overdue;
-    boolean progress = mark.promised() != announced || mark.opens() > 0 || !mark.voided().isEmpty();
-    boolean due = progress || now - announcedAt >= IDLE_INTERVALS * pace.interval;
+    boolean waits = inFlight && now - handedOverAtNanos < pace.overdueAfterNanos;
+    boolean progress =
+        mark.promised() != lastAnnouncedNumber || mark.opens() > 0 || !mark.voided().isEmpty();
+    boolean due = progress || now - announcedAtNanos >= IDLE_INTERVALS * pace.intervalNanos;
     if (waits || !due) {
       return false;
     }
     inFlight = true;
-    givenAt = now;
+    handedOverAtNanos = now;
     return true;
   }
 
   /** Records that the broker has stored the watermark. */
   void recordConfirm(LaneNumber mark) {
     inFlight = false;
-    announced = mark.promised();
-    announcedAt = givenAt;
+    lastAnnouncedNumber = mark.promised();
+    announcedAtNanos = handedOverAtNanos;
   }
 
   /**
@@ -48,13 +49,13 @@ final class WatermarkSchedule {
   /**
    * The intervals, in nanoseconds.
    *
-   * @param interval between two checks of a lane
-   * @param overdue how long the broker has for its answer
+   * @param intervalNanos between two checks of a lane
+   * @param overdueAfterNanos how long the broker has for its answer
    */
-  record Pace(long interval, long overdue) {
+  record Pace(long intervalNanos, long overdueAfterNanos) {
     /** The longest from one watermark of a lane to the next, in milliseconds, at least 1. */
-    long withinMillis() {
-      return Math.max(1, IDLE_INTERVALS * interval / 1_000_000);
+    long maxIntervalMillis() {
+      return Math.max(1, IDLE_INTERVALS * intervalNanos / 1_000_000);
     }
   }
 }

@@ -12,8 +12,8 @@ import io.micrometer.observation.ObservationConvention;
  * convention.
  */
 final class SendConvention implements ObservationConvention<SendContext> {
-  static final String NAME = "bowline.send";
-  static final String RETRY = "bowline.retry";
+  static final String OBSERVATION_NAME = "bowline.send";
+  static final String RETRY_EVENT_NAME = "bowline.retry";
   static final String NO_OUTCOME = "none";
 
   @Override
@@ -23,7 +23,7 @@ final class SendConvention implements ObservationConvention<SendContext> {
 
   @Override
   public String getName() {
-    return NAME;
+    return OBSERVATION_NAME;
   }
 
   @Override
@@ -36,7 +36,7 @@ final class SendConvention implements ObservationConvention<SendContext> {
     return attributes(
         context.sender(),
         context.message().topic(),
-        context.outcome().map(TopicMeters::tag).orElse(NO_OUTCOME));
+        context.outcome().map(TopicMeters::toTagValue).orElse(NO_OUTCOME));
   }
 
   static KeyValues attributes(SendContext.Sender sender, String topic, String outcome) {

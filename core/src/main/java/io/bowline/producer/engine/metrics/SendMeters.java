@@ -14,24 +14,24 @@ import java.util.function.LongSupplier;
 /**
  * The metrics of a producer; names and tags are in {@code docs/reference/metrics.md}. Without a
  * registry each call only reads a field. The first {@value #MAX_TOPICS} topics have their own tag,
- * further ones share {@value #OTHER}. Thread-safe.
+ * further ones share {@value #OTHER_TOPICS_TAG}. Thread-safe.
  */
 public final class SendMeters implements AutoCloseable {
   /** The most topics of a producer with a tag of their own. */
   static final int MAX_TOPICS = 256;
 
   /** The tag of all further topics. */
-  static final String OTHER = "(other)";
+  static final String OTHER_TOPICS_TAG = "(other)";
 
-  private final Map<String, TopicMeters> topics = new ConcurrentHashMap<>();
+  private final Map<String, TopicMeters> metersByTopic = new ConcurrentHashMap<>();
   private final Tags tags;
   private final MeterSet meters;
-  private final Timer waits;
+  private final Timer windowWaitTimer;
 
   public SendMeters(Telemetry telemetry, String source) {
     this.tags = Tags.of("source", source);
     this.meters = new MeterSet(telemetry.meters().orElse(null));
-    this.waits =
+    this.windowWaitTimer =
         meters.timer(
             "bowline.producer.window.wait",
             "How long sends waited for room or for a blocked broker, if they had to",
@@ -39,65 +39,73 @@ public final class SendMeters implements AutoCloseable {
   }
 
   /** Whether there is a registry; if not, values need not be computed. */
-  public boolean on() {
-    return meters.on();
+  public boolean isEnabled() {
+    return meters.isEnabled();
   }
 
   /** Registers gauges for the messages in flight and the bytes of their bodies. */
-  public void inFlight(DoubleSupplier messages, DoubleSupplier bytes) {
-    gauge("bowline.producer.inflight.messages", "messages", "Unresolved messages", messages);
-    gauge("bowline.producer.inflight.bytes", "bytes", "Unresolved bytes", bytes);
+  public void registerInFlightGauges(DoubleSupplier messages, DoubleSupplier bytes) {
+    registerGauge(
+        "bowline.producer.inflight.messages", "messages", "Unresolved messages", messages);
+    registerGauge("bowline.producer.inflight.bytes", "bytes", "Unresolved bytes", bytes);
   }
 
   /** Registers gauges for the limits of the window. */
-  public void window(long messages, LongSupplier bytes) {
-    gauge(
+  public void registerWindowGauges(long messages, LongSupplier bytes) {
+    registerGauge(
         "bowline.producer.window.messages",
         "messages",
         "The most unresolved messages",
         () -> messages);
-    gauge("bowline.producer.window.bytes", "bytes", "The most unresolved bytes", bytes::getAsLong);
+    registerGauge(
+        "bowline.producer.window.bytes", "bytes", "The most unresolved bytes", bytes::getAsLong);
   }
 
   /** Registers gauges for the adaptive limit. */
-  public void limit(DoubleSupplier messages, DoubleSupplier bytes) {
+  public void registerLimitGauges(DoubleSupplier messages, DoubleSupplier bytes) {
     String what = "The adaptive limit of what is handed to the broker's client";
-    gauge("bowline.producer.limit.messages", "messages", what, messages);
-    gauge("bowline.producer.limit.bytes", "bytes", what, bytes);
+    registerGauge("bowline.producer.limit.messages", "messages", what, messages);
+    registerGauge("bowline.producer.limit.bytes", "bytes", what, bytes);
   }
 
   /** Registers a gauge for the lanes in which messages wait for a probe. */
-  public void pausedLanes(DoubleSupplier lanes) {
-    gauge("bowline.producer.paused.lanes", "lanes", "Lanes paused after repeated failures", lanes);
+  public void registerPausedLanesGauge(DoubleSupplier lanes) {
+    registerGauge(
+        "bowline.producer.paused.lanes", "lanes", "Lanes paused after repeated failures", lanes);
   }
 
   /** Registers a gauge for how far the purge of the sent log is behind. */
-  public void purgeLag(DoubleSupplier seconds) {
+  public void registerPurgeLagGauge(DoubleSupplier seconds) {
     String what = "How far the purge of its sent log is behind";
-    meters.addLargest(MeterSet.gauge("bowline.producer.purge.lag", "seconds", what, tags), seconds);
+    meters.addMaxGauge(
+        MeterSet.gaugeId("bowline.producer.purge.lag", "seconds", what, tags), seconds);
   }
 
-  private void gauge(String name, String unit, String what, DoubleSupplier value) {
-    meters.addGauge(MeterSet.gauge(name, unit, what, tags), value);
+  private void registerGauge(String name, String unit, String what, DoubleSupplier value) {
+    meters.addGauge(MeterSet.gaugeId(name, unit, what, tags), value);
   }
 
   /** Records how long a send waited for room or for a blocked broker. */
-  public void waited(long nanos) {
-    waits.record(nanos, TimeUnit.NANOSECONDS);
+  public void recordWindowWait(long nanos) {
+    windowWaitTimer.record(nanos, TimeUnit.NANOSECONDS);
   }
 
   /** The metrics of a topic. */
-  public TopicMeters topic(String topic) {
-    if (!on()) {
+  public TopicMeters metersOfTopic(String topic) {
+    if (!isEnabled()) {
       return TopicMeters.NONE;
     }
-    TopicMeters known = topics.get(topic);
-    return known == null ? register(topic) : known;
+    TopicMeters known = metersByTopic.get(topic);
+    return known == null ? registerTopic(topic) : known;
   }
 
-  private synchronized TopicMeters register(String topic) {
-    String name = topics.containsKey(topic) || topics.size() < MAX_TOPICS ? topic : OTHER;
-    return topics.computeIfAbsent(name, first -> new TopicMeters(meters, tags.and("topic", first)));
+  private synchronized TopicMeters registerTopic(String topic) {
+    String name =
+        metersByTopic.containsKey(topic) || metersByTopic.size() < MAX_TOPICS
+            ? topic
+            : OTHER_TOPICS_TAG;
+    return metersByTopic.computeIfAbsent(
+        name, first -> new TopicMeters(meters, tags.and("topic", first)));
   }
 
   /** Removes the meters from the registry. */

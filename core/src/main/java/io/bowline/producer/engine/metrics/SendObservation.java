@@ -11,11 +11,11 @@ public interface SendObservation {
   Message message();
 
   /** Records a retry. */
-  void retried();
+  void onRetry();
 
   /** Records that the broker has stored the message. */
-  void confirmed(Receipt receipt);
+  void onConfirmed(Receipt receipt);
 
   /** Records that the send has ended without a confirm. */
-  void failed(SendException failure);
+  void onFailed(SendException failure);
 }

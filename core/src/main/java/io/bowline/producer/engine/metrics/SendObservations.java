@@ -28,41 +28,41 @@ public final class SendObservations {
   private record TimedSend(Message message, ObservationTimers.Sample sample)
       implements SendObservation {
     @Override
-    public void retried() {
-      sample.count(SendConvention.RETRY);
+    public void onRetry() {
+      sample.countEvent(SendConvention.RETRY_EVENT_NAME);
     }
 
     @Override
-    public void confirmed(Receipt receipt) {
+    public void onConfirmed(Receipt receipt) {
       sample.stop(null);
     }
 
     @Override
-    public void failed(SendException failure) {
-      sample.stop(failure, attribute(failure.outcome()));
+    public void onFailed(SendException failure) {
+      sample.stop(failure, outcomeAttribute(failure.outcome()));
     }
   }
 
   public SendObservations(Telemetry telemetry, SendContext.Sender sender) {
-    this.registry = telemetry.observations().orElse(Watched.WITHOUT_REGISTRY);
+    this.registry = telemetry.observations().orElse(Watched.FALLBACK_REGISTRY);
     this.sender = sender;
     this.telemetry = telemetry;
     ObservationTimers all = telemetry.timers();
     this.timers =
         all == null
             ? null
-            : all.named(
-                SendConvention.NAME,
+            : all.forName(
+                SendConvention.OBSERVATION_NAME,
                 topic -> SendConvention.attributes(sender, topic, SendConvention.NO_OUTCOME),
-                attribute(Outcome.CONFIRMED));
+                outcomeAttribute(Outcome.CONFIRMED));
   }
 
-  private static KeyValues attribute(Outcome outcome) {
-    return KeyValues.of(Messaging.OUTCOME, TopicMeters.tag(outcome));
+  private static KeyValues outcomeAttribute(Outcome outcome) {
+    return KeyValues.of(Messaging.OUTCOME, TopicMeters.toTagValue(outcome));
   }
 
   /** Whether sends have real observations, which may add headers to their messages. */
-  public boolean isWatched() {
+  public boolean hasRealObservations() {
     return registry != null && telemetry.timers() == null;
   }
 
@@ -78,7 +78,7 @@ public final class SendObservations {
    *
    * @param message the message with its id
    */
-  public @Nullable SendObservation begin(Message message) {
+  public @Nullable SendObservation beginObservation(Message message) {
     if (registry == null) {
       return null;
     }

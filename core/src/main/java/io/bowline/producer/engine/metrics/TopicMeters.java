@@ -14,20 +14,20 @@ public final class TopicMeters {
   /** Meters that record nothing, for a producer without a registry. */
   static final TopicMeters NONE = new TopicMeters(new MeterSet(null), Tags.empty());
 
-  private final Timer confirmed;
-  private final Timer rejected;
-  private final Timer unknown;
+  private final Timer confirmedSends;
+  private final Timer rejectedSends;
+  private final Timer unknownSends;
   private final Counter retries;
-  private final Counter reordered;
+  private final Counter reorderedMessages;
   private final Counter keyWaits;
-  private final Counter unprotected;
+  private final Counter unprotectedMoves;
 
   TopicMeters(MeterSet meters, Tags tags) {
-    confirmed = sends(meters, tags, Outcome.CONFIRMED);
-    rejected = sends(meters, tags, Outcome.REJECTED);
-    unknown = sends(meters, tags, Outcome.UNKNOWN);
+    confirmedSends = sendTimer(meters, tags, Outcome.CONFIRMED);
+    rejectedSends = sendTimer(meters, tags, Outcome.REJECTED);
+    unknownSends = sendTimer(meters, tags, Outcome.UNKNOWN);
     retries = meters.counter("bowline.producer.retries", "Tries of sends after the first", tags);
-    reordered =
+    reorderedMessages =
         meters.counter(
             "bowline.producer.reordered", "Messages confirmed after later ones of their key", tags);
     keyWaits =
@@ -35,50 +35,50 @@ public final class TopicMeters {
             "bowline.producer.key.waits",
             "Messages that waited for the previous one of their key",
             tags);
-    unprotected =
+    unprotectedMoves =
         meters.counter(
             "bowline.producer.unprotected.moves",
             "Changes to more lanes that did not protect the order of keys",
             tags);
   }
 
-  private static Timer sends(MeterSet meters, Tags tags, Outcome outcome) {
+  private static Timer sendTimer(MeterSet meters, Tags tags, Outcome outcome) {
     String what = "Sends, from the call to the outcome";
-    return meters.timer("bowline.producer.sends", what, tags.and("outcome", tag(outcome)));
+    return meters.timer("bowline.producer.sends", what, tags.and("outcome", toTagValue(outcome)));
   }
 
   /** An outcome as a tag's value. */
-  static String tag(Outcome outcome) {
+  static String toTagValue(Outcome outcome) {
     return outcome.name().toLowerCase(Locale.ROOT);
   }
 
   /** A send ended this long after its call. */
-  public void ended(Outcome outcome, long nanos) {
+  public void recordSend(Outcome outcome, long nanos) {
     Timer timer =
         switch (outcome) {
-          case CONFIRMED -> confirmed;
-          case REJECTED -> rejected;
-          case UNKNOWN -> unknown;
+          case CONFIRMED -> confirmedSends;
+          case REJECTED -> rejectedSends;
+          case UNKNOWN -> unknownSends;
         };
     timer.record(nanos, TimeUnit.NANOSECONDS);
   }
 
-  public void retried() {
+  public void countRetry() {
     retries.increment();
   }
 
   /** A message was confirmed after later ones of its key. */
-  public void reordered() {
-    reordered.increment();
+  public void countReordering() {
+    reorderedMessages.increment();
   }
 
   /** The producer has changed to more lanes without protecting the order of keys. */
-  public void movedUnprotected() {
-    unprotected.increment();
+  public void countUnprotectedMove() {
+    unprotectedMoves.increment();
   }
 
   /** A message waited for the outcome of the previous one of its key. */
-  public void waitedForKey() {
+  public void countWaitForKey() {
     keyWaits.increment();
   }
 }

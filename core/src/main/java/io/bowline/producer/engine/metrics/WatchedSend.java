@@ -15,29 +15,29 @@ import org.slf4j.LoggerFactory;
 /** A send that is reported to the handlers of an observation registry. Thread-safe. */
 final class WatchedSend implements SendObservation {
   private static final Logger log = LoggerFactory.getLogger(WatchedSend.class);
-  private static final Observation.Event RETRY =
-      Observation.Event.of(SendConvention.RETRY, "retry");
+  private static final Observation.Event RETRY_EVENT =
+      Observation.Event.of(SendConvention.RETRY_EVENT_NAME, "retry");
 
-  private final Watched watched;
+  private final Watched observation;
   private final SendContext context;
-  private final Message carried;
+  private final Message messageWithTraceHeaders;
 
-  WatchedSend(Watched watched, SendContext context) {
-    this.watched = watched;
+  WatchedSend(Watched observation, SendContext context) {
+    this.observation = observation;
     this.context = context;
-    this.carried = carried(context);
+    this.messageWithTraceHeaders = withTraceHeaders(context);
   }
 
   @Override
   public Message message() {
-    return carried;
+    return messageWithTraceHeaders;
   }
 
   /**
    * Adds the trace headers to the message. They replace headers with the same names, such as those
    * of a forwarded message.
    */
-  private static Message carried(SendContext context) {
+  private static Message withTraceHeaders(SendContext context) {
     Map<String, String> headers = context.getCarrier();
     if (headers == null) {
       return context.message();
@@ -52,19 +52,19 @@ final class WatchedSend implements SendObservation {
   }
 
   @Override
-  public void retried() {
-    watched.event(RETRY);
+  public void onRetry() {
+    observation.recordEvent(RETRY_EVENT);
   }
 
   @Override
-  public void confirmed(Receipt receipt) {
+  public void onConfirmed(Receipt receipt) {
     context.ended(Outcome.CONFIRMED, receipt);
-    watched.stop(null);
+    observation.stop(null);
   }
 
   @Override
-  public void failed(SendException failure) {
+  public void onFailed(SendException failure) {
     context.ended(failure.outcome(), null);
-    watched.stop(failure);
+    observation.stop(failure);
   }
 }

@@ -19,7 +19,7 @@ final class BatchingExecutor<T> {
   private static final Logger log = LoggerFactory.getLogger(BatchingExecutor.class);
 
   /** After this many items more are likely to follow: worth a short wait. */
-  private static final int BUSY = 16;
+  private static final int BUSY_THRESHOLD_ITEMS = 16;
 
   /** How long a busy thread waits for more items before its run ends: 50 µs. */
   private static final long LINGER_NANOS = 50_000;
@@ -27,7 +27,7 @@ final class BatchingExecutor<T> {
   private final Queue<T> items = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean running = new AtomicBoolean();
   private final Executor thread;
-  private final Consumer<T> work;
+  private final Consumer<T> itemHandler;
 
   /**
    * Whether the last run was busy. Then the next one waits for more from its first item on: on a
@@ -35,45 +35,45 @@ final class BatchingExecutor<T> {
    */
   private volatile boolean wasBusy;
 
-  BatchingExecutor(Executor thread, Consumer<T> work) {
+  BatchingExecutor(Executor thread, Consumer<T> itemHandler) {
     this.thread = thread;
-    this.work = work;
+    this.itemHandler = itemHandler;
   }
 
   void add(T item) {
     items.add(item);
     if (!running.get() && running.compareAndSet(false, true)) {
-      thread.execute(this::run);
+      thread.execute(this::drainUntilIdle);
     }
   }
 
-  private void run() {
+  private void drainUntilIdle() {
     do {
       int done = 0;
-      for (int some = drain(); some > 0; some = drain()) {
+      for (int some = drainItems(); some > 0; some = drainItems()) {
         done += some;
-        if (done >= BUSY || wasBusy) {
+        if (done >= BUSY_THRESHOLD_ITEMS || wasBusy) {
           LockSupport.parkNanos(LINGER_NANOS);
         }
       }
-      wasBusy = done >= BUSY;
+      wasBusy = done >= BUSY_THRESHOLD_ITEMS;
       running.set(false);
       // An item that was added since the last check belongs to this run, if no new one has started.
     } while (!items.isEmpty() && running.compareAndSet(false, true));
   }
 
-  private int drain() {
+  private int drainItems() {
     int count = 0;
     for (T item = items.poll(); item != null; item = items.poll()) {
-      work(item);
+      handleItem(item);
       count++;
     }
     return count;
   }
 
-  private void work(T item) {
+  private void handleItem(T item) {
     try {
-      work.accept(item);
+      itemHandler.accept(item);
     } catch (RuntimeException | Error failure) {
       log.error("One item failed; the others continue", failure);
     }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A message between {@code send} and the completion of its future. Thread-safe, except where noted.
  */
 public class PendingSend implements SendWindow.Entrant {
-  private static final AtomicIntegerFieldUpdater<PendingSend> COMPLETING =
+  private static final AtomicIntegerFieldUpdater<PendingSend> COMPLETING_UPDATER =
       AtomicIntegerFieldUpdater.newUpdater(PendingSend.class, "completing");
 
   public final Message message;
@@ -39,19 +39,19 @@ public class PendingSend implements SendWindow.Entrant {
    * The message's place in a run; null unless it is part of one. Written before it enters the
    * window.
    */
-  public @Nullable RunPlace place;
+  public @Nullable RunPlace placeInRun;
 
   /**
    * The flag that a relay sets to withdraw this send; null without a relay. Assigned before the
    * send enters the window.
    */
-  public @Nullable AtomicBoolean withdrawn;
+  public @Nullable AtomicBoolean withdrawalFlag;
 
   /** The observation of this send; null if sends are not observed. */
   private @Nullable SendObservation observation;
 
   /** When send was called, in nanoseconds of the engine's clock. */
-  public final long began;
+  public final long startNanos;
 
   /** A send has either a future or a batch. */
   final @Nullable SendFuture future;
@@ -65,12 +65,12 @@ public class PendingSend implements SendWindow.Entrant {
   protected @Nullable WindowShare share;
 
   /** Whether this send's place is in the reserve of the window. */
-  public boolean reserved;
+  public boolean usesWindowReserve;
 
   /** Whether this send is in flight. Written by {@link UnresolvedSends}, as is the next field. */
   public volatile boolean unresolved;
 
-  int index;
+  int slotIndex;
 
   /**
    * The receipt of a confirmed send. It is written once, by the thread that removed the send from
@@ -85,10 +85,14 @@ public class PendingSend implements SendWindow.Entrant {
   private volatile int completing;
 
   public PendingSend(
-      Message message, String id, SendAttempts attempts, long began, @Nullable SendBatch batch) {
+      Message message,
+      String id,
+      SendAttempts attempts,
+      long startNanos,
+      @Nullable SendBatch batch) {
     this.batch = batch;
     this.future = batch == null ? new SendFuture(this) : null;
-    this.began = began;
+    this.startNanos = startNanos;
     this.message = message;
     this.key = message.key().orElse(null);
     this.id = id;
@@ -120,12 +124,12 @@ public class PendingSend implements SendWindow.Entrant {
   /**
    * Counts an ended send in its batch if it needs no {@link #complete}, and returns whether it did.
    */
-  boolean endedInBatch() {
-    return batch != null && observation == null && batch.endedBeforeOthers();
+  boolean tryEndInBatch() {
+    return batch != null && observation == null && batch.countEndedUnlessLast();
   }
 
   /** Lets the future return the number that this send has in its lane. */
-  public void numbered(LaneNumber number) {
+  public void publishLaneNumber(LaneNumber number) {
     if (future != null) {
       future.laneNumber = number;
     }
@@ -136,27 +140,27 @@ public class PendingSend implements SendWindow.Entrant {
   }
 
   /** Sets the observation. This must happen before the send is shared with other threads. */
-  public void observe(@Nullable SendObservation by) {
+  public void setObservation(@Nullable SendObservation by) {
     observation = by;
   }
 
   /** Reports a retry to the observation. */
-  void retried() {
+  void observeRetry() {
     if (observation != null) {
-      observation.retried();
+      observation.onRetry();
     }
   }
 
-  private void ended() {
+  private void stopObservation() {
     if (observation == null) {
       return;
     }
     Receipt stored = receipt;
     SendException why = failure;
     if (stored != null) {
-      observation.confirmed(stored);
+      observation.onConfirmed(stored);
     } else if (why != null) {
-      observation.failed(why);
+      observation.onFailed(why);
     }
   }
 
@@ -168,23 +172,25 @@ public class PendingSend implements SendWindow.Entrant {
     }
     SendException why = failure;
     return SendResult.of(
-        why == null ? failure(Outcome.UNKNOWN, "its outcome was not known in time", null) : why);
+        why == null
+            ? createFailure(Outcome.UNKNOWN, "its outcome was not known in time", null)
+            : why);
   }
 
   /** Completes the caller's future, once. This runs user code: never on a client's thread. */
   void complete() {
-    if (completing == 1 || !COMPLETING.compareAndSet(this, 0, 1)) {
+    if (completing == 1 || !COMPLETING_UPDATER.compareAndSet(this, 0, 1)) {
       return;
     }
-    ended();
+    stopObservation();
     if (batch != null) {
-      batch.ended();
+      batch.countEndedSend();
     } else if (future != null) {
-      complete(future);
+      completeFuture(future);
     }
   }
 
-  private void complete(SendFuture own) {
+  private void completeFuture(SendFuture own) {
     Receipt stored = receipt;
     SendException why = failure;
     if (stored != null) {
@@ -196,17 +202,17 @@ public class PendingSend implements SendWindow.Entrant {
   }
 
   /** The exception for the caller: what was tried, what was seen and what to do. */
-  public SendException failure(Outcome outcome, String why, @Nullable Throwable cause) {
+  public SendException createFailure(Outcome outcome, String why, @Nullable Throwable cause) {
     String seen = cause == null ? "" : ": " + cause.getMessage();
     return new SendException(
         outcome,
         id,
         attempts.count(),
         "Sending "
-            + (id.isEmpty() ? "a message without id" : "message " + UserText.escaped(id))
+            + (id.isEmpty() ? "a message without id" : "message " + UserText.escape(id))
             + " to topic "
             + message.topic()
-            + (key == null ? "" : " with key " + UserText.escaped(key))
+            + (key == null ? "" : " with key " + UserText.escape(key))
             + " ended "
             + outcome
             + " after "
@@ -214,32 +220,32 @@ public class PendingSend implements SendWindow.Entrant {
             + " attempts, since "
             + why
             + seen
-            + advice(outcome),
+            + adviceFor(outcome),
         cause);
   }
 
-  private static String advice(Outcome outcome) {
+  private static String adviceFor(Outcome outcome) {
     return outcome == Outcome.UNKNOWN
         ? ". It may be stored: send it again only under the same id"
         : ". It is not stored";
   }
 
   public boolean isWithdrawable() {
-    return withdrawn != null;
+    return withdrawalFlag != null;
   }
 
   public boolean isWithdrawn() {
-    return withdrawn != null && withdrawn.get();
+    return withdrawalFlag != null && withdrawalFlag.get();
   }
 
   /** Whether this send was withdrawn, or an earlier message of its run will not be confirmed. */
   public boolean isCancelled() {
-    return isWithdrawn() || (place != null && place.isCancelled());
+    return isWithdrawn() || (placeInRun != null && placeInRun.isCancelled());
   }
 
-  public void cancelLater() {
-    if (place != null) {
-      place.cancelLater();
+  public void cancelRestOfRun() {
+    if (placeInRun != null) {
+      placeInRun.cancelRestOfRun();
     }
   }
 }

@@ -11,11 +11,12 @@ import java.util.OptionalLong;
  *
  * @param source the stable name of the producer
  * @param epoch greater than those of earlier instances
- * @param previous the epoch of the instance before; {@link LaneNumber#NOT_KNOWN} if that is not
- *     known
- * @param epochs stores the epoch, and is notified of the end
+ * @param previousEpoch the epoch of the instance before; {@link LaneNumber#NOT_KNOWN} if that is
+ *     not known
+ * @param epochStore stores the epoch, and is notified of the end
  */
-public record ProducerInstance(String source, long epoch, long previous, EpochStore epochs) {
+public record ProducerInstance(
+    String source, long epoch, long previousEpoch, EpochStore epochStore) {
 
   /** Starts an instance with a new epoch. */
   public static ProducerInstance begin(String source, EpochStore store, Machine machine) {
@@ -30,6 +31,6 @@ public record ProducerInstance(String source, long epoch, long previous, EpochSt
   }
 
   public void end() {
-    epochs.end(source, epoch);
+    epochStore.end(source, epoch);
   }
 }

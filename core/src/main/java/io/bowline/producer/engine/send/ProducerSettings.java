@@ -14,39 +14,40 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a producer.
  *
- * @param windowBytesFixed false if the window may have fewer bytes, to fit the heap
- * @param deadlineFixed whether the user set the deadline
+ * @param windowBytesSetByUser false if the window may have fewer bytes, to fit the heap
+ * @param deadlineSetByUser whether the user set the deadline
  * @param order how the messages of one key keep their order
- * @param watermarks how often lanes are marked; zero for never
- * @param sent where it is recorded how much was sent; null for nowhere
+ * @param watermarkInterval how often lanes are marked; zero for never
+ * @param sentLogSettings where it is recorded how much was sent; null for nowhere
  * @param sequences assigns the numbers of keys; null if no store is asked for them
- * @param numbersGiven whether each message comes with the number of its key, as from an outbox
+ * @param messagesComeNumbered whether each message comes with the number of its key, as from an
+ *     outbox
  */
 public record ProducerSettings(
     String source,
     MessageIds ids,
     Retry retry,
     Duration deadline,
-    boolean deadlineFixed,
+    boolean deadlineSetByUser,
     Duration confirmTimeout,
     Duration maxBlock,
     Window window,
-    boolean windowBytesFixed,
+    boolean windowBytesSetByUser,
     Order order,
     boolean orderPerLane,
-    Duration watermarks,
-    @Nullable SentTo sent,
+    Duration watermarkInterval,
+    @Nullable SentTo sentLogSettings,
     @Nullable KeySequences sequences,
-    boolean numbersGiven) {
+    boolean messagesComeNumbered) {
 
   /** A log of what was sent, and how often it is written. */
-  public record SentTo(SentLog log, Duration every) {}
+  public record SentTo(SentLog log, Duration writeInterval) {}
 
   /**
    * An attempt that starts within this many nanoseconds after the message was accepted has the
    * whole confirm timeout before the deadline.
    */
-  public long lastTryNanos() {
+  public long lastAttemptWithinNanos() {
     return SteadyClock.nanos(deadline.minus(confirmTimeout));
   }
 }

@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicInteger;
  * and sends them again under the same numbers. Thread-safe.
  */
 public final class RunPlace {
-  private final AtomicInteger firstFailed;
+  private final AtomicInteger firstFailedIndex;
   private final int index;
 
-  private RunPlace(AtomicInteger firstFailed, int index) {
-    this.firstFailed = firstFailed;
+  private RunPlace(AtomicInteger firstFailedIndex, int index) {
+    this.firstFailedIndex = firstFailedIndex;
     this.index = index;
   }
 
@@ -30,11 +30,11 @@ public final class RunPlace {
   }
 
   /** This message will not be confirmed, so later ones must not be sent. */
-  public void cancelLater() {
-    firstFailed.accumulateAndGet(index, Math::min);
+  public void cancelRestOfRun() {
+    firstFailedIndex.accumulateAndGet(index, Math::min);
   }
 
   public boolean isCancelled() {
-    return firstFailed.get() < index;
+    return firstFailedIndex.get() < index;
   }
 }

@@ -12,15 +12,15 @@ import java.util.random.RandomGenerator;
  */
 public final class SendAttempts {
   private final Retry retry;
-  private final long lastTryWithin;
-  private long accepted;
+  private final long lastAttemptWithinNanos;
+  private long deadlineStartNanos;
   private int attempts;
   private boolean maybeStored;
 
   /** What to do after a failed attempt. */
   public sealed interface Next {
     /** Retry after this many nanoseconds. */
-    record TryAgain(long delay) implements Next {}
+    record TryAgain(long delayNanos) implements Next {}
 
     /** No further attempt is made, and the send ends with this outcome. */
     record GiveUp(Outcome outcome, Reason reason) implements Next {}
@@ -54,56 +54,56 @@ public final class SendAttempts {
     /** As many attempts as allowed were made. */
     ATTEMPTS("no more attempts are allowed, and the last one failed");
 
-    public final String why;
+    public final String explanation;
 
-    Reason(String why) {
-      this.why = why;
+    Reason(String explanation) {
+      this.explanation = explanation;
     }
   }
 
   /**
    * Starts with no attempt made.
    *
-   * @param lastTryWithin no retry starts later than this after the message was accepted
+   * @param lastAttemptWithinNanos no retry starts later than this after the message was accepted
    */
-  public SendAttempts(Retry retry, long lastTryWithin) {
+  public SendAttempts(Retry retry, long lastAttemptWithinNanos) {
     this.retry = retry;
-    this.lastTryWithin = lastTryWithin;
+    this.lastAttemptWithinNanos = lastAttemptWithinNanos;
   }
 
   /** Measures the message's deadline from this time on. */
-  public void accepted(long now) {
-    accepted = now;
+  public void startDeadlineAt(long now) {
+    deadlineStartNanos = now;
   }
 
   /** Whether a retry may start now. */
   public boolean mayTry(long now) {
-    return now - accepted <= lastTryWithin;
+    return now - deadlineStartNanos <= lastAttemptWithinNanos;
   }
 
   /** Counts an attempt that starts; returns its number. */
-  public int tried() {
+  public int beginAttempt() {
     attempts++;
     return attempts;
   }
 
   /** The attempt succeeded; a closing may have given the message up just before. */
-  public void stored() {
+  public void markStored() {
     maybeStored = true;
   }
 
   /** Decides what follows a failed attempt. */
-  public Next failed(Verdict verdict, long now, RandomGenerator random) {
+  public Next decideAfterFailure(Verdict verdict, long now, RandomGenerator random) {
     maybeStored |= verdict == Verdict.UNKNOWN;
     if (verdict == Verdict.REFUSED) {
-      return new Next.GiveUp(unconfirmed(), Reason.REFUSED);
+      return new Next.GiveUp(outcomeIfGivenUp(), Reason.REFUSED);
     }
     if (!retry.allowsAfter(attempts)) {
-      return new Next.GiveUp(unconfirmed(), Reason.ATTEMPTS);
+      return new Next.GiveUp(outcomeIfGivenUp(), Reason.ATTEMPTS);
     }
     long delay = retry.delayAfter(attempts, random).toNanos();
     if (!mayTry(now + delay)) {
-      return new Next.GiveUp(unconfirmed(), Reason.DEADLINE);
+      return new Next.GiveUp(outcomeIfGivenUp(), Reason.DEADLINE);
     }
     return new Next.TryAgain(delay);
   }
@@ -112,13 +112,13 @@ public final class SendAttempts {
    * The outcome if the message is given up now. After one UNKNOWN attempt it stays UNKNOWN, even if
    * a later one is refused.
    */
-  public Outcome unconfirmed() {
+  public Outcome outcomeIfGivenUp() {
     return maybeStored ? Outcome.UNKNOWN : Outcome.REJECTED;
   }
 
   /** The outcome if the message is given up while an attempt may be in flight. */
-  public Outcome abandoned(boolean attemptInFlight) {
-    return attemptInFlight ? Outcome.UNKNOWN : unconfirmed();
+  public Outcome outcomeIfAbandoned(boolean attemptInFlight) {
+    return attemptInFlight ? Outcome.UNKNOWN : outcomeIfGivenUp();
   }
 
   public int count() {
@@ -126,7 +126,7 @@ public final class SendAttempts {
   }
 
   /** The time from which the message's deadline is measured. */
-  public long accepted() {
-    return accepted;
+  public long deadlineStartNanos() {
+    return deadlineStartNanos;
   }
 }

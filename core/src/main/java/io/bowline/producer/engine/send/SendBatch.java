@@ -13,26 +13,26 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 public final class SendBatch {
   private final PendingSend[] sends;
-  private final AtomicInteger open;
+  private final AtomicInteger unfinishedCount;
   private final CompletableFuture<BatchResult> result = new CompletableFuture<>();
 
   /** Completes after the result, which the caller could also cancel. */
   final CompletableFuture<Void> completed = new CompletableFuture<>();
 
-  private int added;
+  private int addedCount;
 
   /** A batch of exactly so many sends. */
   public SendBatch(int size) {
     sends = new PendingSend[size];
-    open = new AtomicInteger(size);
+    unfinishedCount = new AtomicInteger(size);
     if (size == 0) {
-      complete();
+      completeResult();
     }
   }
 
   /** Adds the next send, before another thread can see it. */
   public void add(PendingSend send) {
-    sends[added++] = send;
+    sends[addedCount++] = send;
   }
 
   public CompletableFuture<BatchResult> result() {
@@ -40,18 +40,18 @@ public final class SendBatch {
   }
 
   /** Counts a send that has ended, unless it is the last one, and returns whether it did. */
-  boolean endedBeforeOthers() {
-    return open.getAndUpdate(left -> Math.max(1, left - 1)) > 1;
+  boolean countEndedUnlessLast() {
+    return unfinishedCount.getAndUpdate(left -> Math.max(1, left - 1)) > 1;
   }
 
   /** Counts a send that has ended. The last one runs user code: never on a client's thread. */
-  void ended() {
-    if (open.decrementAndGet() == 0) {
-      complete();
+  void countEndedSend() {
+    if (unfinishedCount.decrementAndGet() == 0) {
+      completeResult();
     }
   }
 
-  private void complete() {
+  private void completeResult() {
     SendResult[] results = new SendResult[sends.length];
     for (int i = 0; i < results.length; i++) {
       results[i] = sends[i].result();

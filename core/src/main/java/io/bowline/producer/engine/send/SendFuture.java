@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * that waits for each receipt a quarter of its throughput.
  */
 public final class SendFuture extends CompletableFuture<Receipt> {
-  private static final VarHandle WAITER = waiterHandle();
+  private static final VarHandle WAITER_HANDLE = waiterHandle();
 
   /** How often a waiting thread checks for a completion that it missed, in nanoseconds: 1 s. */
   private static final long CHECK_INTERVAL_NANOS = 1_000_000_000L;
@@ -35,7 +35,7 @@ public final class SendFuture extends CompletableFuture<Receipt> {
   private volatile @Nullable Thread waiter;
 
   /** Whether the send has ended and the waiting thread is to complete this future. */
-  private volatile boolean ended;
+  private volatile boolean sendHasEnded;
 
   /** The message's number in its lane; written before the first attempt. */
   @Nullable LaneNumber laneNumber;
@@ -77,7 +77,8 @@ public final class SendFuture extends CompletableFuture<Receipt> {
 
   /** Wakes the waiting thread after the send has ended; false if it has stopped waiting. */
   boolean wakeWaiter() {
-    ended = true; // before reading the waiter: a waiter that leaves reads in the opposite order
+    sendHasEnded =
+        true; // before reading the waiter: a waiter that leaves reads in the opposite order
     Thread waits = waiter;
     if (waits != null) {
       LockSupport.unpark(waits);
@@ -87,13 +88,13 @@ public final class SendFuture extends CompletableFuture<Receipt> {
 
   @Override
   public Receipt join() {
-    await(Long.MAX_VALUE);
+    awaitDirectWakeUp(Long.MAX_VALUE);
     return super.join();
   }
 
   @Override
   public Receipt get() throws InterruptedException, ExecutionException {
-    await(Long.MAX_VALUE);
+    awaitDirectWakeUp(Long.MAX_VALUE);
     return super.get();
   }
 
@@ -102,7 +103,7 @@ public final class SendFuture extends CompletableFuture<Receipt> {
       throws InterruptedException, ExecutionException, TimeoutException {
     long start = System.nanoTime();
     long longest = unit.toNanos(timeout);
-    await(longest);
+    awaitDirectWakeUp(longest);
     return super.get(longest - (System.nanoTime() - start), TimeUnit.NANOSECONDS);
   }
 
@@ -110,22 +111,22 @@ public final class SendFuture extends CompletableFuture<Receipt> {
    * Parks the thread so that the client's thread can wake it directly. Returns early if another
    * thread already waits like this, or on an interrupt; the caller then waits in the ordinary way.
    */
-  private void await(long nanos) {
+  private void awaitDirectWakeUp(long nanos) {
     Thread me = Thread.currentThread();
     PendingSend waitsFor = send;
     // A fork-join pool replaces blocked threads, but only if they wait in the ordinary way.
     boolean usual = isDone() || me instanceof ForkJoinWorkerThread;
-    if (waitsFor == null || usual || !WAITER.compareAndSet(this, null, me)) {
+    if (waitsFor == null || usual || !WAITER_HANDLE.compareAndSet(this, null, me)) {
       return;
     }
     long start = System.nanoTime();
     long left = nanos;
-    while (!ended && !isDone() && left > 0 && !me.isInterrupted()) {
+    while (!sendHasEnded && !isDone() && left > 0 && !me.isInterrupted()) {
       LockSupport.parkNanos(this, Math.min(left, CHECK_INTERVAL_NANOS));
       left = nanos - (System.nanoTime() - start);
     }
     waiter = null; // before reading sendHasEnded: the other side uses the opposite order
-    if (ended) {
+    if (sendHasEnded) {
       waitsFor.complete();
     }
   }
@@ -133,25 +134,25 @@ public final class SendFuture extends CompletableFuture<Receipt> {
   @Override
   public boolean complete(Receipt receipt) {
     boolean first = super.complete(receipt);
-    wake();
+    unparkWaiter();
     return first;
   }
 
   @Override
   public boolean completeExceptionally(Throwable failure) {
     boolean first = super.completeExceptionally(failure);
-    wake();
+    unparkWaiter();
     return first;
   }
 
   @Override
   public boolean cancel(boolean mayInterrupt) {
     boolean cancelled = super.cancel(mayInterrupt);
-    wake();
+    unparkWaiter();
     return cancelled;
   }
 
-  private void wake() {
+  private void unparkWaiter() {
     Thread waits = waiter;
     if (waits != null && waits != Thread.currentThread()) {
       LockSupport.unpark(waits);

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SendOutcomes<S extends PendingSend> {
   public final SendWindow window;
-  private final UnresolvedSends<S> unresolved;
+  private final UnresolvedSends<S> unresolvedSends;
   private final BatchingExecutor<PendingSend> completions;
   private final SteadyClock clock;
   private final SendMeters meters;
-  private final LongAdder confirmed = new LongAdder();
-  private final LongAdder rejected = new LongAdder();
-  private final LongAdder unknown = new LongAdder();
+  private final LongAdder confirmedCount = new LongAdder();
+  private final LongAdder rejectedCount = new LongAdder();
+  private final LongAdder unknownCount = new LongAdder();
 
   public SendOutcomes(
       int maxMessages,
@@ -36,38 +36,38 @@ public final class SendOutcomes<S extends PendingSend> {
       SteadyClock clock,
       SendMeters meters) {
     this.window = new SendWindow(maxMessages, maxBytes);
-    this.unresolved = new UnresolvedSends<>(maxMessages);
-    this.completions = new BatchingExecutor<>(threads.completions(), PendingSend::complete);
+    this.unresolvedSends = new UnresolvedSends<>(maxMessages);
+    this.completions = new BatchingExecutor<>(threads.completionExecutor(), PendingSend::complete);
     this.clock = clock;
     this.meters = meters;
   }
 
   /** Registers a send that has its place in the window. */
-  public void entered(S send) {
-    unresolved.add(send);
+  public void registerInFlight(S send) {
+    unresolvedSends.add(send);
   }
 
   /** Rejects a send that had no place in the window, on the caller's thread. */
-  public void notEntered(S send, String why, @Nullable Throwable cause) {
-    send.cancelLater();
-    rejected.increment();
-    send.failure = send.failure(Outcome.REJECTED, why, cause);
-    measure(send, Outcome.REJECTED);
+  public void rejectBeforeAdmission(S send, String why, @Nullable Throwable cause) {
+    send.cancelRestOfRun();
+    rejectedCount.increment();
+    send.failure = send.createFailure(Outcome.REJECTED, why, cause);
+    recordSendDuration(send, Outcome.REJECTED);
     send.complete();
   }
 
   /** Ends a confirmed send, unless it has ended. */
-  public void confirmed(S send, Receipt receipt) {
-    if (unresolved.remove(send)) {
+  public void endAsConfirmed(S send, Receipt receipt) {
+    if (unresolvedSends.remove(send)) {
       send.receipt = receipt;
-      confirmed.increment();
-      ended(send, Outcome.CONFIRMED);
+      confirmedCount.increment();
+      releaseAndComplete(send, Outcome.CONFIRMED);
     }
   }
 
   /** Ends a send that was not handed over, unless it has ended. */
-  public void rejected(S send, String why, @Nullable Throwable cause) {
-    failed(send, () -> send.failure(Outcome.REJECTED, why, cause));
+  public void endAsRejected(S send, String why, @Nullable Throwable cause) {
+    endAsFailed(send, () -> send.createFailure(Outcome.REJECTED, why, cause));
   }
 
   /**
@@ -75,60 +75,62 @@ public final class SendOutcomes<S extends PendingSend> {
    *
    * @param failure is called when the lane can no longer start an attempt
    */
-  public void failed(S send, Supplier<SendException> failure) {
-    send.cancelLater();
-    if (unresolved.remove(send)) {
+  public void endAsFailed(S send, Supplier<SendException> failure) {
+    send.cancelRestOfRun();
+    if (unresolvedSends.remove(send)) {
       SendException why = failure.get();
       send.failure = why;
-      (why.outcome() == Outcome.REJECTED ? rejected : unknown).increment();
-      ended(send, why.outcome());
+      (why.outcome() == Outcome.REJECTED ? rejectedCount : unknownCount).increment();
+      releaseAndComplete(send, why.outcome());
     }
   }
 
-  private void ended(S send, Outcome outcome) {
-    measure(send, outcome);
+  private void releaseAndComplete(S send, Outcome outcome) {
+    recordSendDuration(send, outcome);
     SendFuture awaited = send.future != null && send.future.isAwaitedAlone() ? send.future : null;
-    if (awaited == null && !send.endedInBatch()) {
+    if (awaited == null && !send.tryEndInBatch()) {
       completions.add(send);
     }
-    window.leave(send.share(), send.size, send.reserved);
+    window.leave(send.share(), send.size, send.usesWindowReserve);
     if (awaited != null && !awaited.wakeWaiter()) { // the waiting thread timed out
       completions.add(send);
     }
   }
 
-  private void measure(S send, Outcome outcome) {
-    if (meters.on()) {
-      meters.topic(send.message.topic()).ended(outcome, clock.nanos() - send.began);
+  private void recordSendDuration(S send, Outcome outcome) {
+    if (meters.isEnabled()) {
+      meters
+          .metersOfTopic(send.message.topic())
+          .recordSend(outcome, clock.nanos() - send.startNanos);
     }
   }
 
-  public void retrying(S send) {
-    send.retried();
-    meters.topic(send.message.topic()).retried();
+  public void countRetry(S send) {
+    send.observeRetry();
+    meters.metersOfTopic(send.message.topic()).countRetry();
   }
 
   /** Counts a message that was stored after later ones of its key. */
-  public void reordered(String topic) {
-    meters.topic(topic).reordered();
+  public void countReordering(String topic) {
+    meters.metersOfTopic(topic).countReordering();
   }
 
   /** Counts a message that waited for the outcome of the previous one of its key. */
-  public void waitedForKey(String topic) {
-    meters.topic(topic).waitedForKey();
+  public void countWaitForKey(String topic) {
+    meters.metersOfTopic(topic).countWaitForKey();
   }
 
   /** Counts a change to more lanes that did not protect the order of keys. */
-  public void movedUnprotected(String topic) {
-    meters.topic(topic).movedUnprotected();
+  public void countUnprotectedMove(String topic) {
+    meters.metersOfTopic(topic).countUnprotectedMove();
   }
 
   /** The sends that are in flight now. */
-  public List<S> open() {
-    return unresolved.list();
+  public List<S> unresolvedSends() {
+    return unresolvedSends.list();
   }
 
   public SendReport report(List<SendResult> closing) {
-    return new SendReport(confirmed.sum(), rejected.sum(), unknown.sum(), closing);
+    return new SendReport(confirmedCount.sum(), rejectedCount.sum(), unknownCount.sum(), closing);
   }
 }

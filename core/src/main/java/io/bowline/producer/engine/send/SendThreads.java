@@ -32,75 +32,77 @@ public final class SendThreads {
   private static final long LOOKUP_IDLE_MILLIS = 200;
 
   private final Machine machine;
-  private final ExecutorService progress;
+  private final ExecutorService progressExecutor;
   private final BatchingExecutor<Runnable> progressTasks;
-  private final ExecutorService completions;
-  private final ThreadPoolExecutor lookups;
-  private final ExecutorService newTopics;
+  private final ExecutorService completionExecutor;
+  private final ThreadPoolExecutor lookupExecutor;
+  private final ExecutorService newTopicExecutor;
   private final ScheduledExecutorService timer;
-  private final Set<Waiting> waiting = ConcurrentHashMap.newKeySet();
-  private volatile @Nullable Thread callbacks;
+  private final Set<Waiting> scheduledRetries = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Thread callbackThread;
 
   public SendThreads(Machine machine, String source) {
     this.machine = machine;
-    progress = pool(1, "bowline-progress-" + source);
-    progressTasks = new BatchingExecutor<>(progress, Runnable::run);
-    completions =
+    progressExecutor = newPool(1, "bowline-progress-" + source);
+    progressTasks = new BatchingExecutor<>(progressExecutor, Runnable::run);
+    completionExecutor =
         machine.pool(
-            1, task -> callbacks(task, source), (late, pool) -> callbacks(late, source).start());
-    lookups = pool(LOOKUP_THREADS, "bowline-lookup-" + source);
-    lookups.setKeepAliveTime(LOOKUP_IDLE_MILLIS, TimeUnit.MILLISECONDS);
-    newTopics = pool(NEW_TOPIC_THREADS, "bowline-lookup-" + source);
-    timer = machine.timer(task -> daemon(task, "bowline-timer-" + source), false);
+            1,
+            task -> newCallbackThread(task, source),
+            (late, pool) -> newCallbackThread(late, source).start());
+    lookupExecutor = newPool(LOOKUP_THREADS, "bowline-lookup-" + source);
+    lookupExecutor.setKeepAliveTime(LOOKUP_IDLE_MILLIS, TimeUnit.MILLISECONDS);
+    newTopicExecutor = newPool(NEW_TOPIC_THREADS, "bowline-lookup-" + source);
+    timer = machine.timer(task -> newDaemonThread(task, "bowline-timer-" + source), false);
   }
 
-  private ThreadPoolExecutor pool(int threads, String name) {
+  private ThreadPoolExecutor newPool(int threads, String name) {
     return machine.pool(
-        threads, task -> daemon(task, name), new ThreadPoolExecutor.DiscardPolicy());
+        threads, task -> newDaemonThread(task, name), new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  private Thread callbacks(Runnable task, String source) {
-    Thread thread = daemon(task, "bowline-callbacks-" + source);
-    callbacks = thread;
+  private Thread newCallbackThread(Runnable task, String source) {
+    Thread thread = newDaemonThread(task, "bowline-callbacks-" + source);
+    callbackThread = thread;
     return thread;
   }
 
-  private static Thread daemon(Runnable task, String name) {
-    Thread thread = Threads.daemon(name, task);
+  private static Thread newDaemonThread(Runnable task, String name) {
+    Thread thread = Threads.newDaemon(name, task);
     thread.setUncaughtExceptionHandler(
         (failed, failure) -> log.error("Thread {} failed", failed.getName(), failure));
     return thread;
   }
 
   /** Runs a task on the progress thread: work that needs a lock, instead of the client's thread. */
-  public void soon(Runnable task) {
+  public void runOnProgressThread(Runnable task) {
     progressTasks.add(task);
   }
 
   /**
    * Completes the callers' futures. It still does after the closing, for results that arrive late.
    */
-  Executor completions() {
-    return task -> completions.execute(TracingAgent.detached(task));
+  Executor completionExecutor() {
+    return task -> completionExecutor.execute(TracingAgent.detached(task));
   }
 
-  public void after(long nanos, Runnable task) {
+  public void runAfter(long nanos, Runnable task) {
     var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Runs a retry after this delay, or earlier by {@link #hurry}. */
-  public void again(long nanos, Runnable task) {
+  /** Runs a retry after this delay, or earlier by {@link #runRetriesNow}. */
+  public void scheduleRetry(long nanos, Runnable task) {
     Waiting one = new Waiting(task);
-    waiting.add(one);
-    after(nanos, one);
+    scheduledRetries.add(one);
+    runAfter(nanos, one);
   }
 
   /** Runs all waiting retries now. */
-  public void hurry() {
-    List.copyOf(waiting).forEach(timer::execute);
+  public void runRetriesNow() {
+    List.copyOf(scheduledRetries).forEach(timer::execute);
   }
 
-  /** A retry that runs once, by its timer or by {@link #hurry}. */
+  /** A retry that runs once, by its timer or by {@link #runRetriesNow}. */
   private final class Waiting implements Runnable {
     private final Runnable task;
 
@@ -110,24 +112,24 @@ public final class SendThreads {
 
     @Override
     public void run() {
-      if (waiting.remove(this)) {
+      if (scheduledRetries.remove(this)) {
         task.run();
       }
     }
   }
 
   /** Runs the first lookups of topics, for which callers wait. */
-  public Executor newTopics() {
-    return newTopics;
+  public Executor newTopicExecutor() {
+    return newTopicExecutor;
   }
 
   /** Runs calls that may block, other than the first lookups of topics. */
-  public Executor lookups() {
-    return lookups;
+  public Executor lookupExecutor() {
+    return lookupExecutor;
   }
 
   /** Waits for the result of a lookup. */
-  public <T> T get(CompletableFuture<T> lookup, Duration longest)
+  public <T> T awaitResult(CompletableFuture<T> lookup, Duration longest)
       throws InterruptedException, ExecutionException, TimeoutException {
     return machine.get(lookup, longest);
   }
@@ -138,18 +140,18 @@ public final class SendThreads {
       return false;
     }
     timer.shutdownNow();
-    lookups.shutdown();
-    newTopics.shutdown();
-    progress.shutdown();
-    await(progress, longestNanos);
-    completions.shutdown();
-    if (Thread.currentThread() != callbacks) {
-      await(completions, longestNanos);
+    lookupExecutor.shutdown();
+    newTopicExecutor.shutdown();
+    progressExecutor.shutdown();
+    awaitTermination(progressExecutor, longestNanos);
+    completionExecutor.shutdown();
+    if (Thread.currentThread() != callbackThread) {
+      awaitTermination(completionExecutor, longestNanos);
     }
     return true;
   }
 
-  private static void await(ExecutorService pool, long longestNanos) {
+  private static void awaitTermination(ExecutorService pool, long longestNanos) {
     try {
       if (!pool.awaitTermination(longestNanos, TimeUnit.NANOSECONDS)) {
         log.warn("Tasks of {} are still running after the closing", pool);

@@ -16,7 +16,7 @@ final class UnresolvedSends<S extends PendingSend> {
   private final int mask;
 
   /** Where to search for a place next. A race between two threads does no harm. */
-  private int next;
+  private int nextSlotHint;
 
   /** Creates slots for at most this many sends. */
   UnresolvedSends(int most) {
@@ -27,24 +27,24 @@ final class UnresolvedSends<S extends PendingSend> {
 
   void add(S send) {
     send.unresolved = true; // before other threads can find the send
-    int index = next & mask;
-    while (!taken(index, send)) {
+    int index = nextSlotHint & mask;
+    while (!tryClaimSlot(index, send)) {
       index = (index + 1) & mask;
     }
-    next = index + 1;
+    nextSlotHint = index + 1;
   }
 
-  private boolean taken(int index, S send) {
+  private boolean tryClaimSlot(int index, S send) {
     if (slots.get(index) != null) {
       return false;
     }
-    send.index = index;
+    send.slotIndex = index;
     return slots.compareAndSet(index, null, send);
   }
 
   /** Removes a send; false if another thread has done so. */
   boolean remove(S send) {
-    boolean removed = send.unresolved && slots.compareAndSet(send.index, send, null);
+    boolean removed = send.unresolved && slots.compareAndSet(send.slotIndex, send, null);
     if (removed) {
       send.unresolved = false;
     }

@@ -39,47 +39,47 @@ class CircuitTest {
   private void opens(long now) {
     for (int i = 0; i < 3; i++) {
       assertTrue(circuit.isClosed());
-      assertTrue(circuit.failed(false, new IOException("down"), now));
+      assertTrue(circuit.onCallFailed(false, new IOException("down"), now));
     }
     assertFalse(circuit.isClosed());
   }
 
   @Test
   void itOpensAfterSoManyFailuresInARow() {
-    assertEquals(0, circuit.untilNext(7, true));
+    assertEquals(0, circuit.nanosUntilNextCall(7, true));
     opens(7);
-    assertEquals(SECOND, circuit.untilNext(7, true));
-    assertFalse(circuit.isCalm());
+    assertEquals(SECOND, circuit.nanosUntilNextCall(7, true));
+    assertFalse(circuit.isClosedWithoutFailures());
   }
 
   @Test
   void aSuccessResetsTheCount() {
-    assertTrue(circuit.failed(false, new IOException("down"), 0));
-    assertTrue(circuit.failed(false, new IOException("down"), 0));
-    assertFalse(circuit.isCalm());
-    circuit.succeeded(false, 0);
-    assertTrue(circuit.isCalm());
+    assertTrue(circuit.onCallFailed(false, new IOException("down"), 0));
+    assertTrue(circuit.onCallFailed(false, new IOException("down"), 0));
+    assertFalse(circuit.isClosedWithoutFailures());
+    circuit.onCallSucceeded(false, 0);
+    assertTrue(circuit.isClosedWithoutFailures());
     opens(0);
   }
 
   @Test
   void afterTheWaitOneCallProbesAndNoOther() {
     opens(0);
-    assertEquals(1, circuit.untilNext(SECOND - 1, true));
-    assertEquals(0, circuit.untilNext(SECOND, true));
-    assertTrue(circuit.begin(true));
-    assertEquals(Circuit.UNKNOWN_WAIT, circuit.untilNext(100 * SECOND, true));
+    assertEquals(1, circuit.nanosUntilNextCall(SECOND - 1, true));
+    assertEquals(0, circuit.nanosUntilNextCall(SECOND, true));
+    assertTrue(circuit.beginCall(true));
+    assertEquals(Circuit.UNKNOWN_WAIT, circuit.nanosUntilNextCall(100 * SECOND, true));
   }
 
   @Test
   void aSuccessfulProbeClosesTheCircuitAndResetsTheWaits() {
     opens(0);
-    assertTrue(circuit.begin(true));
-    circuit.succeeded(true, 0);
-    assertTrue(circuit.isCalm());
-    assertFalse(circuit.begin(true));
+    assertTrue(circuit.beginCall(true));
+    circuit.onCallSucceeded(true, 0);
+    assertTrue(circuit.isClosedWithoutFailures());
+    assertFalse(circuit.beginCall(true));
     opens(0);
-    assertEquals(SECOND, circuit.untilNext(0, true));
+    assertEquals(SECOND, circuit.nanosUntilNextCall(0, true));
   }
 
   @Test
@@ -87,11 +87,11 @@ class CircuitTest {
     opens(0);
     long now = 0;
     for (long wait : List.of(1, 2, 4, 4, 4)) {
-      assertEquals(wait * SECOND, circuit.untilNext(now, true));
+      assertEquals(wait * SECOND, circuit.nanosUntilNextCall(now, true));
       now += wait * SECOND;
-      assertTrue(circuit.begin(true));
+      assertTrue(circuit.beginCall(true));
       assertFalse(
-          circuit.failed(true, new IOException("down"), now), "not held against its message");
+          circuit.onCallFailed(true, new IOException("down"), now), "not held against its message");
     }
   }
 
@@ -104,30 +104,30 @@ class CircuitTest {
             Retry.attempts(5),
             FailureClasses.DEFAULT,
             () -> 0);
-    patient.failed(false, new IOException("down"), 0);
-    assertTrue(patient.begin(false));
-    assertFalse(patient.failed(true, new IOException("down"), 14_399 * SECOND));
-    assertTrue(patient.begin(false));
-    assertTrue(patient.failed(true, new IOException("down"), 14_400 * SECOND));
+    patient.onCallFailed(false, new IOException("down"), 0);
+    assertTrue(patient.beginCall(false));
+    assertFalse(patient.onCallFailed(true, new IOException("down"), 14_399 * SECOND));
+    assertTrue(patient.beginCall(false));
+    assertTrue(patient.onCallFailed(true, new IOException("down"), 14_400 * SECOND));
     assertTrue(patient.isClosed());
   }
 
   @Test
   void anEarlierCallNeitherClosesNorProlongsAnOpenCircuit() {
     opens(0);
-    assertFalse(circuit.failed(false, new IOException("down"), SECOND / 2));
-    circuit.succeeded(false, 0);
+    assertFalse(circuit.onCallFailed(false, new IOException("down"), SECOND / 2));
+    circuit.onCallSucceeded(false, 0);
     assertFalse(circuit.isClosed());
-    assertEquals(SECOND / 2, circuit.untilNext(SECOND / 2, true));
+    assertEquals(SECOND / 2, circuit.nanosUntilNextCall(SECOND / 2, true));
   }
 
   @Test
   void aProbeWithoutAResultIsFollowedAtOnce() {
     opens(0);
-    assertTrue(circuit.begin(true));
-    circuit.wasInconclusive();
-    assertEquals(0, circuit.untilNext(2 * SECOND, true));
-    assertTrue(circuit.begin(true));
+    assertTrue(circuit.beginCall(true));
+    circuit.onInconclusiveProbe();
+    assertEquals(0, circuit.nanosUntilNextCall(2 * SECOND, true));
+    assertTrue(circuit.beginCall(true));
   }
 
   @Test
@@ -140,8 +140,8 @@ class CircuitTest {
             Retry.attempts(5),
             FailureClasses.DEFAULT,
             new Random(seed));
-    assertTrue(random.failed(false, new IOException("down"), 0));
-    long wait = random.untilNext(0, true);
+    assertTrue(random.onCallFailed(false, new IOException("down"), 0));
+    long wait = random.nanosUntilNextCall(0, true);
     assertTrue(wait > SECOND * 79 / 100 && wait <= SECOND, "seed " + seed + ": " + wait);
   }
 
@@ -160,16 +160,17 @@ class CircuitTest {
 
   @Test
   void aFatalFailureNeverCounts() {
-    FailureClasses fatal = FailureClasses.DEFAULT.with(true, List.of(IOException.class));
+    FailureClasses fatal = FailureClasses.DEFAULT.withClasses(true, List.of(IOException.class));
     CircuitBreaker rule = CircuitBreaker.after(1).on(IOException.class);
     assertFalse(
-        new Circuit(rule, null, Retry.attempts(5), fatal, () -> 0).counts(new EOFException()));
+        new Circuit(rule, null, Retry.attempts(5), fatal, () -> 0)
+            .countsTowardsOpening(new EOFException()));
     assertTrue(counts(rule, new EOFException()));
   }
 
   private static boolean counts(CircuitBreaker rule, Throwable failure) {
     return new Circuit(rule, null, Retry.attempts(5), FailureClasses.DEFAULT, () -> 0)
-        .counts(failure);
+        .countsTowardsOpening(failure);
   }
 
   @Test
@@ -191,9 +192,9 @@ class CircuitTest {
   @Test
   void aProbeThatHadFailedBeforeDoesNotDelayAFreshOne() {
     opens(0);
-    assertTrue(circuit.begin(false));
-    assertFalse(circuit.failed(true, new IOException("down"), SECOND));
-    assertEquals(2 * SECOND, circuit.untilNext(SECOND, false));
-    assertEquals(0, circuit.untilNext(SECOND, true));
+    assertTrue(circuit.beginCall(false));
+    assertFalse(circuit.onCallFailed(true, new IOException("down"), SECOND));
+    assertEquals(2 * SECOND, circuit.nanosUntilNextCall(SECOND, false));
+    assertEquals(0, circuit.nanosUntilNextCall(SECOND, true));
   }
 }

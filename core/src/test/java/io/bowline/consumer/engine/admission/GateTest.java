@@ -46,8 +46,8 @@ class GateTest {
 
   /** Ends a call as the engine does after a failure. */
   private void fails(Gate gate, Call call) {
-    gate.ended(call, down);
-    call.first.attempts.failed(down, false);
+    gate.onCallEnded(call, down);
+    call.firstMessage.attempts.recordFailure(down, false);
   }
 
   private Gate gate(double perSecond) {
@@ -76,7 +76,7 @@ class GateTest {
   }
 
   private boolean asks(Gate gate, Call call, String name) {
-    return gate.admits(call, queue -> gone.add(name));
+    return gate.tryAdmit(call, queue -> gone.add(name));
   }
 
   private boolean asks(Gate gate, String name) {
@@ -181,9 +181,9 @@ class GateTest {
     Gate gate = breaking(2);
     Call a = call(lane);
     Call b = call(lane);
-    assertTrue(gate.ended(a, down));
+    assertTrue(gate.onCallEnded(a, down));
     assertTrue(asks(gate, "any"));
-    assertTrue(gate.ended(b, down), "the failure that opens it was a fair one");
+    assertTrue(gate.onCallEnded(b, down), "the failure that opens it was a fair one");
     assertFalse(asks(gate, a, "a"));
     assertFalse(asks(gate, b, "b"));
     assertEquals(List.of(Duration.ofSeconds(10)), delays);
@@ -191,14 +191,14 @@ class GateTest {
     timers.remove().run();
     assertEquals(List.of("a"), gone);
     assertTrue(asks(gate, a, "a"));
-    assertFalse(gate.ended(a, down), "a probe's failure is not held against its message");
-    a.first.attempts.failed(down, false);
+    assertFalse(gate.onCallEnded(a, down), "a probe's failure is not held against its message");
+    a.firstMessage.attempts.recordFailure(down, false);
     assertFalse(asks(gate, a, "a"), "and it goes to the end");
     now = 30 * SECOND;
     timers.removeLast().run();
     assertEquals(List.of("a", "b"), gone);
     assertTrue(asks(gate, b, "b"));
-    assertTrue(gate.ended(b, null));
+    assertTrue(gate.onCallEnded(b, null));
     assertEquals(List.of("a", "b", "a"), gone);
     assertTrue(asks(gate, "any"));
   }
@@ -206,22 +206,22 @@ class GateTest {
   @Test
   void failuresOfCallsStartedBeforeTheCircuitOpenedDoNotCount() {
     Gate gate = breaking(1);
-    assertTrue(gate.ended(call(lane), down));
-    assertFalse(gate.ended(call(lane), down));
-    assertTrue(gate.ended(call(lane), new Unprocessable("bad for good")));
+    assertTrue(gate.onCallEnded(call(lane), down));
+    assertFalse(gate.onCallEnded(call(lane), down));
+    assertTrue(gate.onCallEnded(call(lane), new Unprocessable("bad for good")));
   }
 
   @Test
   void aProbeWithoutAResultIsFollowedByTheNext() {
     Gate gate = breaking(1);
     Call a = call(lane);
-    assertTrue(gate.ended(call(lane), down));
+    assertTrue(gate.onCallEnded(call(lane), down));
     assertFalse(asks(gate, a, "a"));
     assertFalse(asks(gate, "b"));
     now = 10 * SECOND;
     timers.remove().run();
     assertTrue(asks(gate, a, "a"));
-    assertTrue(gate.ended(a, new Unprocessable("bad for good")));
+    assertTrue(gate.onCallEnded(a, new Unprocessable("bad for good")));
     assertEquals(List.of("a", "b"), gone);
   }
 
@@ -230,7 +230,7 @@ class GateTest {
     Gate gate = breaking(1);
     LaneMessages other = new LaneMessages(1);
     Call lost = call(other);
-    assertTrue(gate.ended(call(lane), down));
+    assertTrue(gate.onCallEnded(call(lane), down));
     assertFalse(asks(gate, lost, "lost"));
     assertFalse(asks(gate, "b"));
     now = 10 * SECOND;
@@ -269,9 +269,9 @@ class GateTest {
     Call good = call(lane);
     fails(gate, bad);
     assertTrue(asks(gate, good, "good"));
-    gate.ended(good, null);
+    gate.onCallEnded(good, null);
     for (int i = 0; i < 5; i++) {
-      assertTrue(gate.ended(bad, down), "it uses up its attempts");
+      assertTrue(gate.onCallEnded(bad, down), "it uses up its attempts");
     }
     assertTrue(asks(gate, "any"));
   }
@@ -283,7 +283,7 @@ class GateTest {
     Call failing = call(lane);
     assertTrue(asks(gate, slow, "slow"));
     fails(gate, failing);
-    gate.ended(slow, null);
+    gate.onCallEnded(slow, null);
     fails(gate, failing);
     fails(gate, failing);
     assertFalse(asks(gate, "any"));
@@ -308,8 +308,8 @@ class GateTest {
     now = 10 * SECOND;
     Call skipped = call(lane);
     assertTrue(asks(gate, skipped, "skipped"));
-    skipped.skipped = true;
-    gate.ended(skipped, null);
+    skipped.handlerSkipped = true;
+    gate.onCallEnded(skipped, null);
     assertTrue(asks(gate, "the next probe"));
     assertFalse(asks(gate, "another"));
   }
@@ -325,7 +325,7 @@ class GateTest {
   private boolean probeCounts(Gate gate, Call call, long second, Throwable failure) {
     now = second * SECOND;
     assertTrue(asks(gate, call, "probe"));
-    return gate.ended(call, failure);
+    return gate.onCallEnded(call, failure);
   }
 
   @Test
@@ -334,16 +334,16 @@ class GateTest {
     Call stuck = call(lane);
     fails(gate, stuck);
     assertFalse(probeCounts(gate, stuck, 1_799, down));
-    assertFalse(gate.state().overdue());
+    assertFalse(gate.state().isCircuitOverdue());
     assertTrue(probeCounts(gate, stuck, 1_840, down));
-    assertTrue(gate.isBroken());
-    assertTrue(gate.state().overdue());
+    assertTrue(gate.isCircuitOpen());
+    assertTrue(gate.state().isCircuitOverdue());
     assertFalse(probeCounts(gate, call(lane), 1_900, down), "an untried message");
     assertTrue(probeCounts(gate, stuck, 1_950, down));
     now = 2_000 * SECOND;
     assertTrue(asks(gate, stuck, "cured"));
-    gate.ended(stuck, null);
-    assertFalse(gate.state().overdue());
+    gate.onCallEnded(stuck, null);
+    assertFalse(gate.state().isCircuitOverdue());
   }
 
   @Test
@@ -364,7 +364,7 @@ class GateTest {
     assertTrue(probeCounts(gate, stuck, 1_240, down));
     for (int second = 1_250; second < 5_000; second += 50) {
       assertTrue(probeCounts(gate, call(lane), second, down));
-      assertNull(gate.state().broken());
+      assertNull(gate.state().openCircuit());
     }
   }
 
@@ -380,7 +380,7 @@ class GateTest {
   void itProtectsAgainWhenTheFailuresHavePaused() {
     Gate gate = givenUp();
     probeCounts(gate, call(lane), 1_300, down);
-    assertNotNull(gate.state().broken());
+    assertNotNull(gate.state().openCircuit());
     assertFalse(probeCounts(gate, call(lane), 2_400, down), "with the whole limit");
   }
 
@@ -388,10 +388,10 @@ class GateTest {
   void itProtectsAgainAfterItsLimitIfFailuresContinueBesideSuccesses() {
     Gate gate = givenUp();
     int second = 1_240;
-    while (!gate.isBroken() && second < 5_000) {
+    while (!gate.isCircuitOpen() && second < 5_000) {
       second += 10;
       now = second * SECOND;
-      gate.ended(call(lane), null);
+      gate.onCallEnded(call(lane), null);
       probeCounts(gate, call(lane), second, down);
     }
     assertEquals(1_250 + 1_200, second);
@@ -400,9 +400,9 @@ class GateTest {
   @Test
   void itProtectsAgainAfterItsLimitIfAnotherOutageFollowsASuccess() {
     Gate gate = givenUp();
-    gate.ended(call(lane), null);
+    gate.onCallEnded(call(lane), null);
     int second = 1_240;
-    while (!gate.isBroken() && second < 5_000) {
+    while (!gate.isCircuitOpen() && second < 5_000) {
       second += 10;
       probeCounts(gate, call(lane), second, down);
     }
@@ -416,8 +416,8 @@ class GateTest {
     now = 1_000 * SECOND;
     Call filtered = call(lane);
     assertTrue(asks(gate, filtered, "filtered"));
-    filtered.skipped = true;
-    gate.ended(filtered, null);
+    filtered.handlerSkipped = true;
+    gate.onCallEnded(filtered, null);
     assertTrue(probeCounts(gate, stuck, 1_240, down));
   }
 
@@ -430,12 +430,12 @@ class GateTest {
       calls.put("m" + i, call);
       assertFalse(asks(gate, call, "m" + i));
     }
-    while (gate.isBroken()) {
+    while (gate.isCircuitOpen()) {
       now += 40 * SECOND;
       runTimers();
       String name = gone.get(gone.size() - 1);
       assertTrue(asks(gate, Objects.requireNonNull(calls.get(name)), name));
-      gate.ended(Objects.requireNonNull(calls.get(name)), down);
+      gate.onCallEnded(Objects.requireNonNull(calls.get(name)), down);
     }
     assertEquals((80 + 1_200) * SECOND, now, "from the probe of the newest message");
   }
@@ -447,9 +447,9 @@ class GateTest {
       now = second * SECOND;
       Call good = call(lane);
       assertTrue(asks(gate, good, "good"));
-      gate.ended(good, null);
+      gate.onCallEnded(good, null);
       fails(gate, call(lane));
-      assertTrue(gate.isBroken());
+      assertTrue(gate.isCircuitOpen());
     }
     assertFalse(probeCounts(gate, call(lane), 1_300, down));
   }
@@ -470,7 +470,7 @@ class GateTest {
     Gate gate = openedBy(Arrivals.call(Arrivals.stamped(lane, "bad")));
     Call again = Arrivals.call(Arrivals.stamped(lane, "bad"));
     assertFalse(probeCounts(gate, again, 1_000, down));
-    again.first.attempts.failed(down, false);
+    again.firstMessage.attempts.recordFailure(down, false);
     assertTrue(probeCounts(gate, again, 1_240, down));
   }
 
@@ -489,11 +489,11 @@ class GateTest {
     Gate gate = breaking(10);
     Call bad = call(lane);
     for (int attempt = 1; attempt < 5; attempt++) {
-      assertTrue(gate.ended(bad, down));
-      bad.first.attempts.failedBehindAnother(true);
+      assertTrue(gate.onCallEnded(bad, down));
+      bad.firstMessage.attempts.recordSharedFailure(true);
     }
-    assertFalse(gate.ended(bad, new IllegalStateException(down)));
-    assertTrue(gate.ended(bad, new NullPointerException()));
+    assertFalse(gate.onCallEnded(bad, new IllegalStateException(down)));
+    assertTrue(gate.onCallEnded(bad, new NullPointerException()));
   }
 
   @Test
@@ -501,15 +501,15 @@ class GateTest {
     Gate gate = breaking(10);
     Call bad = call(lane);
     for (int attempt = 1; attempt < 5; attempt++) {
-      assertTrue(gate.ended(bad, down));
-      bad.first.attempts.failedBehindAnother(true);
+      assertTrue(gate.onCallEnded(bad, down));
+      bad.firstMessage.attempts.recordSharedFailure(true);
     }
-    assertFalse(gate.ended(bad, down));
-    assertEquals(Duration.ofSeconds(1), bad.waitIfExcused);
+    assertFalse(gate.onCallEnded(bad, down));
+    assertEquals(Duration.ofSeconds(1), bad.delayAfterUncountedFailure);
     Call good = call(lane);
     assertTrue(asks(gate, good, "other keys do not wait"));
-    gate.ended(good, null);
-    assertTrue(gate.ended(bad, down));
+    gate.onCallEnded(good, null);
+    assertTrue(gate.onCallEnded(bad, down));
   }
 
   @Test
@@ -537,7 +537,7 @@ class GateTest {
     now = 30 * SECOND;
     runTimers();
     assertTrue(asks(gate, newest, "newest"));
-    gate.ended(newest, null);
+    gate.onCallEnded(newest, null);
     assertEquals(List.of("newest", "new", "old"), gone);
   }
 
@@ -560,12 +560,12 @@ class GateTest {
     Call waiting = call(lane);
     assertTrue(asks(busy, running, "running"));
     assertFalse(asks(other, waiting, "waiting"));
-    busy.ended(running, null);
+    busy.onCallEnded(running, null);
     assertFalse(asks(busy, "next of the busy one"));
     runTimers();
     assertEquals(List.of("waiting"), gone);
     assertTrue(asks(other, waiting, "waiting"));
-    other.cancel(waiting);
+    other.cancelCall(waiting);
     runTimers();
     assertEquals(List.of("waiting", "next of the busy one"), gone);
   }
@@ -580,8 +580,8 @@ class GateTest {
     assertFalse(asks(paused, "paused"));
     assertFalse(asks(busy, "next"));
     paused.pause("for a test");
-    busy.ended(running, null);
-    now += SharedConcurrency.OFFERED_FOR.toNanos();
+    busy.onCallEnded(running, null);
+    now += SharedConcurrency.OFFER_TIMEOUT.toNanos();
     runTimers();
     assertEquals(List.of("next"), gone);
   }
@@ -594,7 +594,7 @@ class GateTest {
     Call abandoned = call(lane);
     assertTrue(asks(closed, abandoned, "abandoned"));
     closed.close();
-    closed.ended(abandoned, null);
+    closed.onCallEnded(abandoned, null);
     assertTrue(asks(other, "one"));
     assertFalse(asks(other, "two"));
   }

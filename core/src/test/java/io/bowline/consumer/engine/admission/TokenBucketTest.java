@@ -17,8 +17,8 @@ class TokenBucketTest {
 
   private static int taken(TokenBucket bucket, long now) {
     int taken = 0;
-    while (bucket.untilNext(now) == 0) {
-      bucket.take(now);
+    while (bucket.nanosUntilAvailable(now) == 0) {
+      bucket.takeToken(now);
       taken++;
     }
     return taken;
@@ -26,18 +26,18 @@ class TokenBucketTest {
 
   @Test
   void theBurstIsTheCallsOfATenthOfASecondAndAtLeastOne() {
-    assertEquals(1, new TokenBucket(0.01, 0).burst());
-    assertEquals(1, new TokenBucket(10, 0).burst());
-    assertEquals(100, new TokenBucket(1_000, 0).burst());
+    assertEquals(1, new TokenBucket(0.01, 0).burstTokens());
+    assertEquals(1, new TokenBucket(10, 0).burstTokens());
+    assertEquals(100, new TokenBucket(1_000, 0).burstTokens());
   }
 
   @Test
   void afterTheBurstTheyComeAtTheRate() {
     TokenBucket bucket = new TokenBucket(100, 5);
     assertEquals(10, taken(bucket, 5));
-    assertTrue(Math.abs(bucket.untilNext(5) - SECOND / 100) <= 1);
-    assertTrue(Math.abs(bucket.untilNext(5 + SECOND / 200) - SECOND / 200) <= 1);
-    assertEquals(0, bucket.untilNext(6 + SECOND / 100));
+    assertTrue(Math.abs(bucket.nanosUntilAvailable(5) - SECOND / 100) <= 1);
+    assertTrue(Math.abs(bucket.nanosUntilAvailable(5 + SECOND / 200) - SECOND / 200) <= 1);
+    assertEquals(0, bucket.nanosUntilAvailable(6 + SECOND / 100));
     assertEquals(5, taken(bucket, 6 + SECOND / 20));
   }
 
@@ -52,7 +52,7 @@ class TokenBucketTest {
   void lessThanOneASecondIsARateToo() {
     TokenBucket bucket = new TokenBucket(0.5, 0);
     assertEquals(1, taken(bucket, 0));
-    assertEquals(2 * SECOND, bucket.untilNext(0));
+    assertEquals(2 * SECOND, bucket.nanosUntilAvailable(0));
     assertEquals(1, taken(bucket, 2 * SECOND));
   }
 
@@ -75,17 +75,17 @@ class TokenBucketTest {
       long now = 0;
       for (int i = 0; i < 300; i++) {
         now += (long) (random.nextExponential() * SECOND / rate);
-        long wait = random.nextBoolean() ? bucket.untilNext(now) : 0;
+        long wait = random.nextBoolean() ? bucket.nanosUntilAvailable(now) : 0;
         now += wait;
-        if (bucket.untilNext(now) == 0) {
-          bucket.take(now);
+        if (bucket.nanosUntilAvailable(now) == 0) {
+          bucket.takeToken(now);
           times.add(now);
         }
       }
       assertTrue(times.size() > 50, "it lets through; seed " + seed);
       for (int from = 0; from < times.size(); from += 7) {
         for (int to = from; to < times.size(); to++) {
-          double most = bucket.burst() + (times.get(to) - times.get(from)) * rate / SECOND;
+          double most = bucket.burstTokens() + (times.get(to) - times.get(from)) * rate / SECOND;
           assertTrue(to - from + 1 <= most + 1e-3, "seed " + seed);
         }
       }

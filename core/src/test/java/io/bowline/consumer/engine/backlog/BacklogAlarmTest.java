@@ -44,7 +44,7 @@ final class BacklogAlarmTest {
     try {
       for (long check = 1; check <= 5; check++) {
         WorkSum busy = new WorkSum(check, 10 * check, 500 * check, 1_000 * check, 0);
-        alarm.next(
+        alarm.onMeasurement(
             view(3_000 * check),
             new HeldBacklog.Seen(Map.of(), 1, 600 * check, busy),
             TimeUnit.SECONDS.toNanos(30 * check));

@@ -41,7 +41,7 @@ class BacklogMonitorTest {
           Machine.REAL,
           null,
           null);
-  private final Thread thread = new Thread(() -> watch.run(closing));
+  private final Thread thread = new Thread(() -> watch.checkUntilClosed(closing));
 
   private Backlog answer() {
     int asked = questions.incrementAndGet();
@@ -75,24 +75,24 @@ class BacklogMonitorTest {
 
   @Test
   void theBacklogIsTheBrokersLastAnswer() {
-    assertTrue(Double.isNaN(watch.messages()), "before the first answer");
+    assertTrue(Double.isNaN(watch.backlogMessages()), "before the first answer");
     thread.start();
-    Await.until("it is known", () -> watch.messages() >= 5);
+    Await.until("it is known", () -> watch.backlogMessages() >= 5);
     assertEquals(List.of(), warnings());
   }
 
   @Test
   void withoutAnAnswerItIsNotKnownAndThatIsReportedOnce() {
     thread.start();
-    Await.until("it is known", () -> watch.messages() >= 1);
+    Await.until("it is known", () -> watch.backlogMessages() >= 1);
     answers = false;
-    Await.until("it is not known", () -> Double.isNaN(watch.messages()));
+    Await.until("it is not known", () -> Double.isNaN(watch.backlogMessages()));
     awaitMoreQuestions();
     assertEquals(1, warnings().size());
     String said = warnings().get(0).getFormattedMessage();
     assertTrue(said.contains("billing of orders") && said.contains("add namesrv"), said);
     answers = true;
-    Await.until("it is known again", () -> watch.messages() >= 1);
+    Await.until("it is known again", () -> watch.backlogMessages() >= 1);
     answers = false;
     Await.until("that is reported", () -> warnings().size() == 2);
   }
@@ -103,7 +103,7 @@ class BacklogMonitorTest {
     assertUnknown("not asked yet");
     thread.start();
     Await.until("it was asked", () -> questions.get() > 0);
-    Await.until("that is seen", () -> watch.view().at().isPresent());
+    Await.until("that is seen", () -> watch.latestView().at().isPresent());
     assertUnknown("add namesrv");
     closing.countDown();
     thread.join();
@@ -111,7 +111,7 @@ class BacklogMonitorTest {
   }
 
   private void assertUnknown(String why) {
-    BacklogView view = watch.view();
+    BacklogView view = watch.latestView();
     assertTrue(view.messages().isEmpty() && view.lanes().isEmpty(), view::toString);
     assertEquals(Quality.UNKNOWN, view.quality());
     assertTrue(view.trouble().contains(why), view::toString);
@@ -119,26 +119,26 @@ class BacklogMonitorTest {
 
   @Test
   void itBeginsOnceAndNotAfterTheEnd() {
-    watch.begin(closing);
-    watch.begin(closing);
-    Await.until("it is known", () -> watch.view().isKnown());
+    watch.startChecks(closing);
+    watch.startChecks(closing);
+    Await.until("it is known", () -> watch.latestView().isKnown());
     long threads =
         Thread.getAllStackTraces().keySet().stream()
             .filter(one -> one.getName().equals("bowline-backlog-billing"))
             .count();
     assertEquals(1, threads);
     closing.countDown();
-    Await.until("it ended", () -> !watch.view().isKnown());
-    watch.begin(closing);
+    Await.until("it ended", () -> !watch.latestView().isKnown());
+    watch.startChecks(closing);
     assertUnknown("closed");
   }
 
   @Test
   void itEndsWithTheConsumerAndIsThenNotKnown() throws InterruptedException {
     thread.start();
-    Await.until("it is known", () -> watch.messages() >= 1);
+    Await.until("it is known", () -> watch.backlogMessages() >= 1);
     closing.countDown();
     thread.join();
-    assertTrue(Double.isNaN(watch.messages()));
+    assertTrue(Double.isNaN(watch.backlogMessages()));
   }
 }

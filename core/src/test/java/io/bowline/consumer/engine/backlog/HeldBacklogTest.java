@@ -23,11 +23,11 @@ class HeldBacklogTest {
   private final HeldBacklog heldBacklog = new HeldBacklog(true);
 
   private InFlightMessage arrives(int lane, String key) {
-    return arrives(Arrivals.of(held.lane(lane), key, 1));
+    return arrives(Arrivals.of(held.getOrCreateLane(lane), key, 1));
   }
 
   private InFlightMessage arrives(InFlightMessage work) {
-    held.arrived(work);
+    held.addArrived(work);
     return work;
   }
 
@@ -36,21 +36,21 @@ class HeldBacklogTest {
     for (String key : new String[] {"a", "b", "a", "a"}) {
       arrives(0, key);
     }
-    arrives(Arrivals.of(held.lane(1), null, 1));
-    arrives(Arrivals.of(held.lane(1), null, 1));
-    boolean begun = arrives(1, "c").begin();
+    arrives(Arrivals.of(held.getOrCreateLane(1), null, 1));
+    arrives(Arrivals.of(held.getOrCreateLane(1), null, 1));
+    boolean begun = arrives(1, "c").tryBeginWork();
     assertEquals(true, begun);
     heldBacklog.update(held, 2, 0);
-    assertEquals(new WorkSum(1, 1, 5, 7, 3), heldBacklog.seen().work());
+    assertEquals(new WorkSum(1, 1, 5, 7, 3), heldBacklog.snapshot().work());
     heldBacklog.update(held, 2, 0);
-    assertEquals(new WorkSum(2, 2, 10, 14, 6), heldBacklog.seen().work());
+    assertEquals(new WorkSum(2, 2, 10, 14, 6), heldBacklog.snapshot().work());
   }
 
   @Test
   void lanesAreCountedWithTheBirthOfTheirOldest() {
     Instant born = Instant.ofEpochMilli(1_700_000_000_000L);
     UuidV7Ids ids = new UuidV7Ids(Clock.fixed(born, ZoneOffset.UTC), new Random(1));
-    arrives(Arrivals.stamped(held.lane(3), ids.next()));
+    arrives(Arrivals.stamped(held.getOrCreateLane(3), ids.next()));
     arrives(3, "a");
     arrives(5, "b");
     heldBacklog.update(held, 2, 0);
@@ -58,9 +58,9 @@ class HeldBacklogTest {
         Map.of(
             3, new HeldLane(2, OptionalLong.of(born.toEpochMilli())),
             5, new HeldLane(1, OptionalLong.empty()));
-    assertEquals(expected, heldBacklog.seen().lanes());
-    assertEquals(3, heldBacklog.seen().held());
-    assertEquals(2, heldBacklog.seen().owned());
+    assertEquals(expected, heldBacklog.snapshot().lanes());
+    assertEquals(3, heldBacklog.snapshot().heldMessageCount());
+    assertEquals(2, heldBacklog.snapshot().ownedLaneCount());
   }
 
   @Test
@@ -70,7 +70,7 @@ class HeldBacklogTest {
     heldBacklog.update(held, 0, 17);
     heldBacklog.update(held, 2, 0);
     heldBacklog.update(held, 2, 4);
-    assertEquals(21, heldBacklog.seen().acknowledged());
+    assertEquals(21, heldBacklog.snapshot().acknowledgedCount());
   }
 
   @Test
@@ -78,7 +78,7 @@ class HeldBacklogTest {
     arrives(0, "a");
     HeldBacklog idle = new HeldBacklog(false);
     idle.update(held, 2, 0);
-    assertEquals(WorkSum.ZERO, idle.seen().work());
-    assertEquals(1, idle.seen().held());
+    assertEquals(WorkSum.ZERO, idle.snapshot().work());
+    assertEquals(1, idle.snapshot().heldMessageCount());
   }
 }

@@ -50,7 +50,7 @@ class BatchesOfOneKeyTest {
           null,
           null,
           new Random(1));
-  private final Gate gate = new Gate("test", null, null, null, () -> 0, threads::after);
+  private final Gate gate = new Gate("test", null, null, null, () -> 0, threads::runAfter);
   private final Batching batches =
       new BatchesOfOneKey(
           3,
@@ -70,7 +70,7 @@ class BatchesOfOneKeyTest {
 
   private Call call(KeyQueue queue) {
     Call call = new Call(queue, front(queue));
-    batches.fill(call);
+    batches.fillBatch(call);
     return call;
   }
 
@@ -80,7 +80,7 @@ class BatchesOfOneKeyTest {
 
   private void finish(KeyQueue queue) {
     call(queue).finish();
-    scheduler.next(queue);
+    scheduler.advanceToNextMessage(queue);
   }
 
   private InFlightMessage work(@Nullable String key) {
@@ -110,7 +110,7 @@ class BatchesOfOneKeyTest {
     KeyQueue queue = scheduler.add(work("a")).orElseThrow();
     InFlightMessage second = work("a");
     scheduler.add(second);
-    assertTrue(batches.failed(call(queue), new Exception("made by the test"), true));
+    assertTrue(batches.tryHandleFailure(call(queue), new Exception("made by the test"), true));
     scheduler.add(work("a"));
     assertEquals(List.of(second), followers(queue));
     assertEquals(1, second.attempts.failedCalls());
@@ -120,7 +120,7 @@ class BatchesOfOneKeyTest {
   void oneThatFailedAloneIsTriedAgainAlone() {
     InFlightMessage first = work("a");
     KeyQueue queue = scheduler.add(first).orElseThrow();
-    front(queue).attempts.failedBehindAnother(true);
+    front(queue).attempts.recordSharedFailure(true);
     scheduler.add(work("a"));
     assertSame(first, front(queue));
     assertEquals(List.of(), followers(queue));
@@ -134,13 +134,13 @@ class BatchesOfOneKeyTest {
     Call failed = call(queue);
     InFlightMessage later = work("a");
     scheduler.add(later);
-    assertTrue(batches.failed(failed, new Unprocessable("made by the test"), true));
+    assertTrue(batches.tryHandleFailure(failed, new Unprocessable("made by the test"), true));
     for (InFlightMessage expected : works) {
       InFlightMessage front = front(queue);
       assertSame(expected, front);
       assertEquals(List.of(), followers(queue));
-      assertEquals(0, front.attempts.counted());
-      assertEquals(2, front.attempt().attempt());
+      assertEquals(0, front.attempts.usedAttempts());
+      assertEquals(2, front.atNextAttempt().attempt());
       finish(queue);
     }
     assertSame(later, front(queue));
@@ -188,7 +188,7 @@ class BatchesOfOneKeyTest {
     InFlightMessage later = work("a");
     scheduler.add(later);
     call.finish();
-    assertSame(later, scheduler.next(queue));
+    assertSame(later, scheduler.advanceToNextMessage(queue));
   }
 
   @Test
@@ -197,10 +197,12 @@ class BatchesOfOneKeyTest {
     InFlightMessage second = work("a");
     KeyQueue queue = scheduler.add(List.of(first, second)).get(0);
 
-    assertTrue(batches.failed(call(queue), new Postponed("the database is read-only"), true));
+    assertTrue(
+        batches.tryHandleFailure(call(queue), new Postponed("the database is read-only"), true));
 
     assertEquals(List.of(1, 0), List.of(first.attempts.deferrals(), second.attempts.deferrals()));
-    assertEquals(List.of(0, 0), List.of(first.attempts.counted(), second.attempts.counted()));
+    assertEquals(
+        List.of(0, 0), List.of(first.attempts.usedAttempts(), second.attempts.usedAttempts()));
     assertEquals(List.of(second), followers(queue));
   }
 }

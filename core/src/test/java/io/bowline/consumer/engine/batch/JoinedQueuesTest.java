@@ -46,12 +46,12 @@ class JoinedQueuesTest {
   private final Diversion diversion =
       new Diversion() {
         @Override
-        public boolean wants(InFlightMessage message) {
+        public boolean shouldDivert(InFlightMessage message) {
           return diverted.test(message);
         }
 
         @Override
-        public void take(KeyQueue queue, InFlightMessage front) {
+        public void divert(KeyQueue queue, InFlightMessage front) {
           throw new AssertionError("a batch diverts nothing itself");
         }
       };
@@ -73,19 +73,19 @@ class JoinedQueuesTest {
   private List<InFlightMessage> arrive(String keys) {
     List<InFlightMessage> messages =
         Stream.of(keys.split("")).map(key -> Arrivals.of(lane, key, 0)).toList();
-    steps.ready().add(scheduler.add(messages));
+    steps.readyKeys().add(scheduler.add(messages));
     return messages;
   }
 
   private Call unfilled() {
-    KeyQueue queue = Objects.requireNonNull(steps.ready().take(false));
-    steps.ready().ended(queue.takenAsFailing);
+    KeyQueue queue = Objects.requireNonNull(steps.readyKeys().take(false));
+    steps.readyKeys().onQueueRunEnded(queue.takenAsFailing);
     return new Call(queue, Objects.requireNonNull(scheduler.front(queue)));
   }
 
   private Call next() {
     Call call = unfilled();
-    batches.fill(call);
+    batches.fillBatch(call);
     return call;
   }
 
@@ -96,17 +96,17 @@ class JoinedQueuesTest {
   /** The keys of all calls that can start now. */
   private List<String> calls() {
     List<String> calls = new ArrayList<>();
-    while (steps.ready().anyWaits()) {
+    while (steps.readyKeys().hasWaitingQueue()) {
       calls.add(keys(next()));
     }
     return calls;
   }
 
   private void fail(Call call, Exception failure, boolean counts) {
-    assertTrue(call.first.begin());
-    assertTrue(batches.failed(call, failure, counts));
-    steps.releaseJoined(call);
-    assertEquals(0, lane.running());
+    assertTrue(call.firstMessage.tryBeginWork());
+    assertTrue(batches.tryHandleFailure(call, failure, counts));
+    steps.releaseJoinedQueues(call);
+    assertEquals(0, lane.runningCount());
   }
 
   /** Eight batches are postponed without a success, and are halved. */
@@ -138,7 +138,10 @@ class JoinedQueuesTest {
 
   @Test
   void aMessageThatHasFailedAloneJoinsNoBatch() {
-    arrive("abcd").get(1).attempts.failed(new IllegalStateException("no such customer"), true);
+    arrive("abcd")
+        .get(1)
+        .attempts
+        .recordFailure(new IllegalStateException("no such customer"), true);
 
     assertEquals(List.of("a", "b", "cd"), calls());
   }
@@ -182,9 +185,9 @@ class JoinedQueuesTest {
   @Test
   void keysAtTheGateJoinABatchIfTheyFit() {
     gate.pause("maintenance");
-    arrive("abcde").get(0).attempts.limitCallsTo(1);
-    while (steps.ready().anyWaits()) {
-      assertFalse(gate.admits(unfilled(), steps::schedule));
+    arrive("abcde").get(0).attempts.limitBatchSizeTo(1);
+    while (steps.readyKeys().hasWaitingQueue()) {
+      assertFalse(gate.tryAdmit(unfilled(), steps::schedule));
     }
     arrive("f");
 
@@ -204,7 +207,7 @@ class JoinedQueuesTest {
     assertEquals(List.of("a", "d"), calls());
     assertTrue(messages.get(1).attempts.blocksKey());
 
-    batches.succeeded();
+    batches.onCallSucceeded();
     assertFalse(messages.get(1).attempts.blocksKey());
     Call released = next();
     assertEquals("bcef", keys(released));
@@ -225,7 +228,7 @@ class JoinedQueuesTest {
 
       assertEquals(keys.substring(0, 1), keys(next()));
       assertEquals(keys.substring(3), keys(next()));
-      Await.until("the back-off has ended", steps.ready()::anyWaits);
+      Await.until("the back-off has ended", steps.readyKeys()::hasWaitingQueue);
       assertEquals(List.of(keys.substring(1, 3)), calls());
     }
   }
@@ -237,7 +240,7 @@ class JoinedQueuesTest {
     Call call = next();
     lane.close();
 
-    assertTrue(batches.failed(call, postponed, true));
+    assertTrue(batches.tryHandleFailure(call, postponed, true));
 
     assertEquals(4, lane.readyAfterFailure.size());
   }
@@ -249,7 +252,8 @@ class JoinedQueuesTest {
     fail(next(), new IllegalStateException("no such customer"), true);
     assertEquals(List.of("ab", "cd"), calls());
 
-    arrive("e").get(0).attempts.limitCallsTo(1);
-    assertFalse(batches.failed(next(), postponed, true), "a probe gets a back-off of its own");
+    arrive("e").get(0).attempts.limitBatchSizeTo(1);
+    assertFalse(
+        batches.tryHandleFailure(next(), postponed, true), "a probe gets a back-off of its own");
   }
 }

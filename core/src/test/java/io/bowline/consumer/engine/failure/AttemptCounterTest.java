@@ -24,19 +24,19 @@ class AttemptCounterTest {
   @Test
   void aCallThatCountsForNothingIsForgiven() {
     store.counts.put("m", 1); // of a member whose process ended
-    attempts.begin(call);
-    attempts.ended(call, new IllegalStateException("interrupted by a closing"), false);
+    attempts.beginAttempt(call);
+    attempts.onCallEnded(call, new IllegalStateException("interrupted by a closing"), false);
     assertEquals(Map.of("m", 1), store.counts);
-    assertEquals(1, call.first.attempts.counted());
+    assertEquals(1, call.firstMessage.attempts.usedAttempts());
   }
 
   @Test
   void anUncountedAttemptIsNotSubtracted() {
     store.counts.put("m", 2);
-    attempts.ended(call, new ClaimBusy(Duration.ofSeconds(1)), false);
+    attempts.onCallEnded(call, new ClaimBusy(Duration.ofSeconds(1)), false);
     assertEquals(Map.of("m", 2), store.counts);
     AttemptNotRecorded failure = new AttemptNotRecorded(new IllegalStateException("away"));
-    attempts.ended(call, failure, false);
+    attempts.onCallEnded(call, failure, false);
     assertEquals(Map.of("m", 2), store.counts);
   }
 }

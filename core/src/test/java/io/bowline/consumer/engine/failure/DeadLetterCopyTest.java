@@ -42,7 +42,8 @@ final class DeadLetterCopyTest {
 
   @Test
   void itIsTheMessageItselfWithTheReasonBeside() {
-    Message copy = copies.full(received(at("orders", 1, "55"), stamped("shop")), noBean, NOON);
+    Message copy =
+        copies.withFullHeaders(received(at("orders", 1, "55"), stamped("shop")), noBean, NOON);
     assertEquals("dead", copy.topic());
     assertEquals("id-1", copy.id().orElseThrow());
     assertEquals("k", copy.key().orElseThrow());
@@ -71,7 +72,8 @@ final class DeadLetterCopyTest {
 
   @Test
   void aDeadLetterThatDiesKeepsItsFirstOriginAndCountsItsDeaths() {
-    Message first = copies.full(received(at("orders", 1, "55"), stamped("shop")), noBean, NOON);
+    Message first =
+        copies.withFullHeaders(received(at("orders", 1, "55"), stamped("shop")), noBean, NOON);
     Message second = again(first, "mourners");
     Message third = again(second, "doctors");
     Map<String, String> headers = third.headers();
@@ -90,7 +92,8 @@ final class DeadLetterCopyTest {
     Stamp stamp = new Stamp(dead.id().orElseThrow(), "billing.dead-letters", 1, null);
     headers.put(StampCodec.HEADER, StampCodec.write(stamp));
     Received arrived = received(at("dead", 0, "3"), headers);
-    return new DeadLetterCopy("worse", group).full(arrived, new Exception("worse"), NOON);
+    return new DeadLetterCopy("worse", group)
+        .withFullHeaders(arrived, new Exception("worse"), NOON);
   }
 
   @Test
@@ -99,15 +102,17 @@ final class DeadLetterCopyTest {
         received(
             at("dead", 0, "3"),
             Map.of("bowline-dead-topic", "orders", "bowline-dead-deaths", "many"));
-    assertEquals("2", copies.full(arrived, noBean, NOON).headers().get("bowline-dead-deaths"));
+    assertEquals(
+        "2", copies.withFullHeaders(arrived, noBean, NOON).headers().get("bowline-dead-deaths"));
   }
 
   @Test
   void aSmallOneLeavesOutTheStackAndCutsTheReason() {
     Exception wordy = new Exception("x".repeat(5_000));
-    Message first = copies.full(received(at("orders", 1, "55"), stamped("shop")), wordy, NOON);
+    Message first =
+        copies.withFullHeaders(received(at("orders", 1, "55"), stamped("shop")), wordy, NOON);
     Received arrived = received(at("dead", 0, "3"), first.headers());
-    Message small = copies.small(arrived, wordy, NOON);
+    Message small = copies.withShortHeaders(arrived, wordy, NOON);
     assertNull(small.headers().get("bowline-dead-stack"));
     assertEquals("x".repeat(100) + "…", small.headers().get("bowline-dead-reason"));
     assertEquals("orders", small.headers().get("bowline-dead-topic"));
@@ -120,9 +125,10 @@ final class DeadLetterCopyTest {
     Exception wordy = new Exception(much, new Exception(much));
     String topic = "t".repeat(249); // the longest of any broker has 255
     Received received = received(at(topic, Integer.MAX_VALUE, much), stamped(much));
-    Message copy = new DeadLetterCopy("dead", "g".repeat(250)).full(received, wordy, NOON);
+    Message copy =
+        new DeadLetterCopy("dead", "g".repeat(250)).withFullHeaders(received, wordy, NOON);
     assertTrue(bytes(copy) <= 6 * 1024, () -> "bytes of headers: " + bytes(copy));
-    Message small = new DeadLetterCopy("dead", "billing").small(received, noBean, NOON);
+    Message small = new DeadLetterCopy("dead", "billing").withShortHeaders(received, noBean, NOON);
     assertTrue(bytes(small) <= 2 * 1024, () -> "bytes of headers: " + bytes(small));
   }
 
@@ -135,7 +141,7 @@ final class DeadLetterCopyTest {
   @Test
   void noCharacterIsCutInTwo() {
     Message copy =
-        copies.full(
+        copies.withFullHeaders(
             received(at("orders", 0, "1"), Map.of()),
             new Exception("😀".repeat(251)), // 4 bytes each, two chars
             NOON);

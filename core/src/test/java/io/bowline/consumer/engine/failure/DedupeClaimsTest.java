@@ -45,47 +45,47 @@ class DedupeClaimsTest {
   @Test
   void duplicatesAreCounted() {
     store.states.put("m", MemoryDedupe.DONE);
-    assertFalse(claims.mayCall(inFlight));
+    assertFalse(claims.claimUnlessProcessed(inFlight));
     assertEquals(1, counted("done"));
     store.states.put("m", "another");
-    assertThrows(ClaimBusy.class, () -> claims.mayCall(inFlight));
+    assertThrows(ClaimBusy.class, () -> claims.claimUnlessProcessed(inFlight));
     assertEquals(1, counted("busy"));
     store.states.remove("m");
-    assertTrue(claims.mayCall(inFlight));
+    assertTrue(claims.claimUnlessProcessed(inFlight));
     store.states.put("m", "another");
-    assertNull(claims.ended(inFlight, null));
+    assertNull(claims.completeClaim(inFlight, null));
     assertEquals(1, counted("doubtful"));
   }
 
   @Test
   void aProcessedMessageIsNotHandledAgainIfTheStoreForgotIt() {
-    assertTrue(claims.mayCall(inFlight));
+    assertTrue(claims.claimUnlessProcessed(inFlight));
     store.fails = "done";
-    assertInstanceOf(DedupeFailed.class, claims.ended(inFlight, null));
+    assertInstanceOf(DedupeFailed.class, claims.completeClaim(inFlight, null));
     store.states.clear();
     store.fails = "";
-    assertFalse(claims.mayCall(inFlight));
-    assertNull(claims.ended(inFlight, null));
+    assertFalse(claims.claimUnlessProcessed(inFlight));
+    assertNull(claims.completeClaim(inFlight, null));
     assertEquals(1, counted("doubtful"));
   }
 
   @Test
   void aCallThatNeverEndedIsClaimedAnew() {
-    assertTrue(claims.mayCall(inFlight));
-    assertTrue(claims.mayCall(inFlight));
+    assertTrue(claims.claimUnlessProcessed(inFlight));
+    assertTrue(claims.claimUnlessProcessed(inFlight));
     assertEquals(List.of("claim m", "release m", "claim m"), store.calls);
   }
 
   @Test
   void onlyClaimsOfLongCallsAreExtended() {
-    assertTrue(claims.mayCall(inFlight));
-    claims.extend();
+    assertTrue(claims.claimUnlessProcessed(inFlight));
+    claims.extendClaims();
     assertEquals(List.of("claim m"), store.calls);
-    claims.extend();
-    claims.extend();
+    claims.extendClaims();
+    claims.extendClaims();
     assertEquals(List.of("claim m", "extend m", "extend m"), store.calls);
-    assertNull(claims.ended(inFlight, null));
-    claims.extend();
+    assertNull(claims.completeClaim(inFlight, null));
+    claims.extendClaims();
     assertEquals(Map.of("m", MemoryDedupe.DONE), store.states);
     assertEquals("done m", store.calls.get(store.calls.size() - 1));
   }
@@ -93,23 +93,23 @@ class DedupeClaimsTest {
   @Test
   void onARevokedLaneOnlyClaimsOfRunningCallsAreExtended() {
     InFlightMessage running = Arrivals.stamped(lane, "n");
-    running.step();
-    assertTrue(claims.mayCall(inFlight));
-    assertTrue(claims.mayCall(running));
-    claims.extend();
+    running.toggleRunning();
+    assertTrue(claims.claimUnlessProcessed(inFlight));
+    assertTrue(claims.claimUnlessProcessed(running));
+    claims.extendClaims();
     lane.close();
-    claims.extend();
+    claims.extendClaims();
     assertEquals(List.of("claim m", "claim n", "extend n"), store.calls);
-    running.step();
-    claims.extend();
+    running.toggleRunning();
+    claims.extendClaims();
     assertEquals(3, store.calls.size());
   }
 
   @Test
   void aBusyOneIsLookedForNoLaterThanItsLeaseEnds() {
     Duration second = Duration.ofSeconds(1);
-    assertEquals(second, new ClaimBusy(Duration.ofMinutes(1)).atMost(second));
-    assertEquals(second, new ClaimBusy(second).atMost(Duration.ofMinutes(1)));
-    assertEquals(Duration.ofMillis(10), new ClaimBusy(Duration.ZERO).atMost(second));
+    assertEquals(second, new ClaimBusy(Duration.ofMinutes(1)).capToRemainingLease(second));
+    assertEquals(second, new ClaimBusy(second).capToRemainingLease(Duration.ofMinutes(1)));
+    assertEquals(Duration.ofMillis(10), new ClaimBusy(Duration.ZERO).capToRemainingLease(second));
   }
 }

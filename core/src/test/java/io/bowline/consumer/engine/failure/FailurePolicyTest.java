@@ -32,36 +32,41 @@ class FailurePolicyTest {
   @Test
   void aFailureIsTriedAgainUpToTheLimit() {
     Exception failure = new Exception();
-    assertEquals(new TryAgain(ofMillis(100)), withDeadLetters.failed(1, failure, random));
-    assertEquals(new TryAgain(ofMillis(200)), withDeadLetters.failed(2, failure, random));
-    assertEquals(new DeadLetter(), withDeadLetters.failed(3, failure, random));
+    assertEquals(
+        new TryAgain(ofMillis(100)), withDeadLetters.dispositionAfterFailures(1, failure, random));
+    assertEquals(
+        new TryAgain(ofMillis(200)), withDeadLetters.dispositionAfterFailures(2, failure, random));
+    assertEquals(new DeadLetter(), withDeadLetters.dispositionAfterFailures(3, failure, random));
   }
 
   @Test
   void anErrorIsAFailureLikeAnyOther() {
     assertEquals(
-        new TryAgain(ofMillis(100)), withDeadLetters.failed(1, new StackOverflowError(), random));
+        new TryAgain(ofMillis(100)),
+        withDeadLetters.dispositionAfterFailures(1, new StackOverflowError(), random));
   }
 
   @Test
   void anUnprocessableMessageIsNotRetried() {
     Unprocessable failure = new Unprocessable("no such bean");
-    assertEquals(new DeadLetter(), withDeadLetters.failed(1, failure, random));
-    assertEquals(new Hold(ofSeconds(30)), without.failed(1, failure, random));
+    assertEquals(new DeadLetter(), withDeadLetters.dispositionAfterFailures(1, failure, random));
+    assertEquals(new Hold(ofSeconds(30)), without.dispositionAfterFailures(1, failure, random));
   }
 
   @Test
   void anUndecodableMessageIsNotRetried() {
     Received message = Received.of(new Origin("t", 0, "1", "t/0/1"), null, Map.of(), new byte[0]);
     Undecodable failure = new Undecodable(message, "no bean");
-    assertEquals(new DeadLetter(), withDeadLetters.failed(1, failure, random));
-    assertEquals(new Hold(ofSeconds(30)), without.failed(1, failure, random));
+    assertEquals(new DeadLetter(), withDeadLetters.dispositionAfterFailures(1, failure, random));
+    assertEquals(new Hold(ofSeconds(30)), without.dispositionAfterFailures(1, failure, random));
   }
 
   @Test
   void withoutDeadLettersItIsHeldForEver() {
-    assertEquals(new Hold(ofSeconds(30)), without.failed(3, new Exception(), random));
-    assertEquals(new Hold(ofSeconds(30)), without.failed(9_999, new Exception(), random));
+    assertEquals(
+        new Hold(ofSeconds(30)), without.dispositionAfterFailures(3, new Exception(), random));
+    assertEquals(
+        new Hold(ofSeconds(30)), without.dispositionAfterFailures(9_999, new Exception(), random));
   }
 
   @Test
@@ -74,8 +79,10 @@ class FailurePolicyTest {
   void aKeyIsParkedOnlyInPlaceOfADeadLetter() {
     InFlightMessage message = Arrivals.of(new LaneMessages(0), "a", 0);
     Unprocessable fatal = new Unprocessable("no such bean");
-    assertEquals(new Park(), withDeadLetters.decide(message, fatal, true, true, random));
-    assertEquals(new DeadLetter(), withDeadLetters.decide(message, fatal, true, false, random));
-    assertEquals(new Hold(ofSeconds(30)), without.decide(message, fatal, true, true, random));
+    assertEquals(new Park(), withDeadLetters.chooseDisposition(message, fatal, true, true, random));
+    assertEquals(
+        new DeadLetter(), withDeadLetters.chooseDisposition(message, fatal, true, false, random));
+    assertEquals(
+        new Hold(ofSeconds(30)), without.chooseDisposition(message, fatal, true, true, random));
   }
 }

@@ -14,24 +14,24 @@ class ParkedKeysTest {
 
   @Test
   void aKeyIsParkedForItsFirstMessageUntilItIsUnparked() {
-    assertNull(parked.parkedFor("a"));
-    assertTrue(parked.park("a", "1"));
-    assertTrue(parked.park("a", "2"));
-    assertEquals("1", parked.parkedFor("a"));
+    assertNull(parked.causingMessageId("a"));
+    assertTrue(parked.tryPark("a", "1"));
+    assertTrue(parked.tryPark("a", "2"));
+    assertEquals("1", parked.causingMessageId("a"));
     assertEquals(Set.of("a"), parked.keys());
     assertTrue(parked.unpark("a"));
     assertFalse(parked.unpark("a"));
-    assertNull(parked.parkedFor("a"));
+    assertNull(parked.causingMessageId("a"));
   }
 
   @Test
   void noMoreKeysThanTheBoundAreParked() {
-    assertTrue(parked.park("a", "1"));
-    assertTrue(parked.park("b", "1"));
-    assertFalse(parked.park("c", "1"));
-    assertNull(parked.parkedFor("c"));
-    assertTrue(parked.park("a", "2"), "it is parked already");
+    assertTrue(parked.tryPark("a", "1"));
+    assertTrue(parked.tryPark("b", "1"));
+    assertFalse(parked.tryPark("c", "1"));
+    assertNull(parked.causingMessageId("c"));
+    assertTrue(parked.tryPark("a", "2"), "it is parked already");
     assertTrue(parked.unpark("b"));
-    assertTrue(parked.park("c", "1"));
+    assertTrue(parked.tryPark("c", "1"));
   }
 }

@@ -122,13 +122,13 @@ class GapMetersTest {
     GapView view = new GapView(Clock.fixed(NOW.plusSeconds(90), ZoneOffset.UTC));
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
     List<Gap> many = new ArrayList<>();
-    for (int i = 0; i <= GapView.MAX_SHOWN; i++) {
+    for (int i = 0; i <= GapView.MAX_LISTED_GAPS; i++) {
       many.add(new Gap(chain, 3L * i + 1, 3L * i + 2, List.of(), NOW.plusSeconds(i), State.GAP));
     }
-    view.show(many);
-    assertEquals(many.subList(0, GapView.MAX_SHOWN), view.gaps());
-    assertEquals(2.0 * many.size(), view.missing());
-    assertEquals(90, view.oldestSeconds());
+    view.setSequenceGaps(many);
+    assertEquals(many.subList(0, GapView.MAX_LISTED_GAPS), view.gaps());
+    assertEquals(2.0 * many.size(), view.missingCount());
+    assertEquals(90, view.oldestGapAgeSeconds());
   }
 
   @Test
@@ -136,24 +136,24 @@ class GapMetersTest {
     GapView view = new GapView(Clock.systemUTC());
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
     Gap gap = new Gap(chain, 1, 1, List.of(), NOW, State.GAP);
-    for (int i = 0; i < GapView.MAX_ASKED; i++) {
-      assertTrue(!view.dismiss(gap, "r").isDone());
+    for (int i = 0; i < GapView.MAX_PENDING_DISMISSALS; i++) {
+      assertTrue(!view.requestDismissal(gap, "r").isDone());
     }
-    assertTrue(view.dismiss(gap, "r").isCompletedExceptionally());
-    assertTrue(view.next() != null);
-    assertTrue(!view.dismiss(gap, "r").isDone());
+    assertTrue(view.requestDismissal(gap, "r").isCompletedExceptionally());
+    assertTrue(view.pollDismissal() != null);
+    assertTrue(!view.requestDismissal(gap, "r").isDone());
     view.close();
-    assertTrue(view.next() == null);
+    assertTrue(view.pollDismissal() == null);
   }
 
   @Test
   void withoutARegistryNothingIsKept() {
     GapMeters none = new GapMeters(new MeterSet(null), Tags.empty());
-    none.garbled();
-    none.saw(ArrivalKind.DUPLICATE);
-    none.open(new GapView(Clock.systemUTC()));
+    none.countGarbledStamp();
+    none.countArrival(ArrivalKind.DUPLICATE);
+    none.registerGauges(new GapView(Clock.systemUTC()));
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
-    none.reported(new Gap(chain, 1, 1, List.of(), NOW, State.GAP));
+    none.countGap(new Gap(chain, 1, 1, List.of(), NOW, State.GAP));
     assertEquals(List.of(), registry.getMeters());
   }
 }

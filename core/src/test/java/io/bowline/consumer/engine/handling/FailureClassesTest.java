@@ -31,7 +31,7 @@ class FailureClassesTest {
 
   @Test
   void aFatalClassIsFatalWithItsSubclasses() {
-    FailureClasses classes = DEFAULT.with(true, List.of(IOException.class));
+    FailureClasses classes = DEFAULT.withClasses(true, List.of(IOException.class));
     assertTrue(classes.isFatal(new IOException()));
     assertTrue(classes.isFatal(new EOFException()));
     assertFalse(classes.isFatal(new Exception()));
@@ -43,12 +43,12 @@ class FailureClassesTest {
     List<Class<? extends Throwable>> narrow = List.of(EOFException.class);
     for (FailureClasses classes :
         List.of(
-            DEFAULT.with(true, wide).with(false, narrow),
-            DEFAULT.with(false, narrow).with(true, wide))) {
+            DEFAULT.withClasses(true, wide).withClasses(false, narrow),
+            DEFAULT.withClasses(false, narrow).withClasses(true, wide))) {
       assertFalse(classes.isFatal(new EOFException()));
       assertTrue(classes.isFatal(new FileNotFoundException()));
     }
-    FailureClasses inverse = DEFAULT.with(false, wide).with(true, narrow);
+    FailureClasses inverse = DEFAULT.withClasses(false, wide).withClasses(true, narrow);
     assertTrue(inverse.isFatal(new EOFException()));
     assertFalse(inverse.isFatal(new FileNotFoundException()));
   }
@@ -56,7 +56,9 @@ class FailureClassesTest {
   @Test
   void allButAFewCanBeFatal() {
     FailureClasses classes =
-        DEFAULT.with(true, List.of(Throwable.class)).with(false, List.of(IOException.class));
+        DEFAULT
+            .withClasses(true, List.of(Throwable.class))
+            .withClasses(false, List.of(IOException.class));
     assertTrue(classes.isFatal(new OutOfMemoryError()));
     assertTrue(classes.isFatal(new RuntimeException()));
     assertFalse(classes.isFatal(new EOFException()));
@@ -64,13 +66,15 @@ class FailureClassesTest {
 
   @Test
   void noClassIsBothFatalAndRetryable() {
-    FailureClasses classes = DEFAULT.with(true, List.of(IOException.class));
+    FailureClasses classes = DEFAULT.withClasses(true, List.of(IOException.class));
     assertThrows(
-        IllegalArgumentException.class, () -> classes.with(false, List.of(IOException.class)));
+        IllegalArgumentException.class,
+        () -> classes.withClasses(false, List.of(IOException.class)));
     assertThrows(
-        IllegalArgumentException.class, () -> DEFAULT.with(false, List.of(Unprocessable.class)));
-    assertThrows(IllegalArgumentException.class, () -> DEFAULT.with(true, List.of()));
-    assertTrue(classes.with(true, List.of(IOException.class)).isFatal(new IOException()));
+        IllegalArgumentException.class,
+        () -> DEFAULT.withClasses(false, List.of(Unprocessable.class)));
+    assertThrows(IllegalArgumentException.class, () -> DEFAULT.withClasses(true, List.of()));
+    assertTrue(classes.withClasses(true, List.of(IOException.class)).isFatal(new IOException()));
   }
 
   @Test
@@ -83,13 +87,13 @@ class FailureClassesTest {
             new InvocationTargetException(cause),
             new UndeclaredThrowableException(cause),
             new CompletionException(new ExecutionException(cause)))) {
-      assertSame(cause, WrappedFailure.unwrapped(wrapper));
+      assertSame(cause, WrappedFailure.unwrap(wrapper));
     }
-    assertSame(cause, WrappedFailure.unwrapped(cause));
+    assertSame(cause, WrappedFailure.unwrap(cause));
     RuntimeException meant = new IllegalStateException(cause);
-    assertSame(meant, WrappedFailure.unwrapped(meant));
+    assertSame(meant, WrappedFailure.unwrap(meant));
     InvocationTargetException empty = new InvocationTargetException(null);
-    assertSame(empty, WrappedFailure.unwrapped(empty));
+    assertSame(empty, WrappedFailure.unwrap(empty));
   }
 
   @Test
@@ -97,7 +101,7 @@ class FailureClassesTest {
     Throwable one = new OpenWrapper();
     Throwable two = new ExecutionException("two", one);
     one.initCause(two);
-    assertTrue(List.of(one, two).contains(WrappedFailure.unwrapped(one)));
+    assertTrue(List.of(one, two).contains(WrappedFailure.unwrap(one)));
   }
 
   /** A wrapper whose cause can be set later. */
@@ -108,7 +112,7 @@ class FailureClassesTest {
   @Test
   void onlyChosenFailuresMayLeaveByTheDeadLetterRouteOfAQueue() {
     FailureClasses chosen =
-        FailureClasses.DEFAULT.rejecting(IllegalArgumentException.class::isInstance);
+        FailureClasses.DEFAULT.withRejectionPredicate(IllegalArgumentException.class::isInstance);
 
     assertTrue(chosen.isRejected(new IllegalArgumentException("no such customer")));
     assertFalse(chosen.isRejected(new IllegalStateException("the partner is down")));

@@ -23,7 +23,7 @@ class HandlerThreadsTest {
   void stoppingInterruptsNoCallToAStore() {
     HandlerThreads threads = new HandlerThreads(Machine.REAL, "billing", 1, Thread::new);
     LastingWork extension = new LastingWork();
-    threads.everyApart(Duration.ofMillis(1), extension);
+    threads.runPeriodicallyOnOwnThread(Duration.ofMillis(1), extension);
     extension.awaitBegun();
     threads.stop();
     extension.endUninterrupted();
@@ -59,11 +59,11 @@ class HandlerThreadsTest {
     AtomicBoolean yielded = new AtomicBoolean();
     threads.executeYielding(
         () -> {
-          Await.until("another task waits", threads::anyTaskWaits);
+          Await.until("another task waits", threads::hasWaitingTask);
           yielded.set(true);
         });
 
-    threads.execute(() -> stillWaits.complete(threads.anyTaskWaits()));
+    threads.execute(() -> stillWaits.complete(threads.hasWaitingTask()));
 
     Await.until("the other task has run", stillWaits::isDone);
     assertTrue(yielded.get());

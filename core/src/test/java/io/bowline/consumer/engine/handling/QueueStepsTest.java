@@ -36,7 +36,9 @@ class QueueStepsTest {
   }
 
   private List<KeyQueue> takeReady() {
-    return Stream.generate(() -> steps.ready().take(false)).takeWhile(Objects::nonNull).toList();
+    return Stream.generate(() -> steps.readyKeys().take(false))
+        .takeWhile(Objects::nonNull)
+        .toList();
   }
 
   @Test
@@ -53,7 +55,7 @@ class QueueStepsTest {
     InFlightMessage redelivered = Arrivals.of(new LaneMessages(0), "a", 0);
     scheduler.add(redelivered);
 
-    steps.drop(queue);
+    steps.dropFront(queue);
 
     assertEquals(List.of(queue), takeReady());
     assertSame(redelivered, scheduler.front(queue));
@@ -61,18 +63,18 @@ class QueueStepsTest {
 
   @Test
   void aStepThatThrowsLeavesItsMessageToBeTriedAgain() {
-    steps.take(
+    steps.runStep(
         queue,
         () -> {
-          front.begin();
-          front.step();
+          front.tryBeginWork();
+          front.toggleRunning();
           throw new IllegalStateException("made by the test");
         });
 
     assertEquals(List.of(queue), takeReady());
     assertSame(front, scheduler.front(queue));
     assertFalse(front.isRunning());
-    assertEquals(0, lane.running());
+    assertEquals(0, lane.runningCount());
   }
 
   @Test
@@ -85,8 +87,8 @@ class QueueStepsTest {
     call.add(joined.get(1), List.of(unfinished));
     finished.finish(Ending.HANDLED);
 
-    steps.releaseJoined(call);
-    steps.releaseJoined(call);
+    steps.releaseJoinedQueues(call);
+    steps.releaseJoinedQueues(call);
 
     assertEquals(List.of(joined.get(1)), takeReady());
     assertSame(unfinished, scheduler.front(joined.get(1)));

@@ -211,8 +211,8 @@ class ConsumerMetersTest {
   @Test
   void arrivalsAfterTheFirstAreCounted() {
     ConsumerMeters meters = new ConsumerMeters(Telemetry.NONE.meters(registry), "other", "orders");
-    meters.arrived(1);
-    meters.arrived(2);
+    meters.countIfRedelivered(1);
+    meters.countIfRedelivered(2);
     assertEquals(
         1, registry.get("bowline.consumer.redelivered").tag("group", "other").counter().count());
     meters.close();
@@ -221,24 +221,24 @@ class ConsumerMetersTest {
   @Test
   void withoutARegistryNothingIsKept() {
     ConsumerMeters none = new ConsumerMeters(Telemetry.NONE, "other", "orders");
-    assertFalse(none.on());
-    none.held(() -> 1, () -> 1);
-    none.bound(1, () -> 1);
-    none.health(consumer::health);
-    none.parkedKeys(() -> 1);
-    none.lag(() -> 1);
-    none.age(Clock.systemUTC());
-    none.seen(new HeldMessages());
+    assertFalse(none.isEnabled());
+    none.registerHeldGauges(() -> 1, () -> 1);
+    none.registerMemoryLimitGauges(1, () -> 1);
+    none.registerHealthGauges(consumer::health);
+    none.registerParkedKeysGauge(() -> 1);
+    none.registerLagGauge(() -> 1);
+    none.registerAgeGauge(Clock.systemUTC());
+    none.updateOldestMessageAge(new HeldMessages());
     InFlightMessage handled = Arrivals.of(new LaneMessages(0), "k", 1);
     handled.finish(Ending.HANDLED);
-    none.acknowledged(handled);
-    none.lost();
-    none.arrived(2);
-    none.lanesLost(1);
+    none.countSettledMessage(handled);
+    none.countLostAcknowledgement();
+    none.countIfRedelivered(2);
+    none.countLostLanes(1);
     Call call = Arrivals.call(Arrivals.of(new LaneMessages(0), "k", 1));
-    none.calls().began(call);
-    none.calls().ended(call, true);
-    assertEquals(0, call.began);
+    none.callMeters().onCallStarted(call);
+    none.callMeters().onCallEnded(call, true);
+    assertEquals(0, call.startNanos);
     none.close();
   }
 }

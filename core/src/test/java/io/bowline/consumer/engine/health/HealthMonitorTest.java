@@ -34,36 +34,37 @@ class HealthMonitorTest {
   private long settled;
 
   private InFlightMessage arrives() {
-    InFlightMessage work = Arrivals.of(held.lane(0), "k", 1);
-    held.arrived(work);
+    InFlightMessage work = Arrivals.of(held.getOrCreateLane(0), "k", 1);
+    held.addArrived(work);
     return work;
   }
 
   private Status after(long nanos) {
     now += nanos;
-    monitor.polled(held, settled, member);
-    monitor.check();
+    monitor.onPollCompleted(held, settled, member);
+    monitor.checkAndLogHealth();
     return monitor.health().status();
   }
 
   @Test
   void itLooksOnceASecondOrMoreOftenIfThatIsShort() {
-    assertEquals(Duration.ofSeconds(1), monitor.period());
+    assertEquals(Duration.ofSeconds(1), monitor.checkInterval());
     assertEquals(
         Duration.ofMillis(25),
-        new HealthMonitor("t", 100_000_000, 0, 4, () -> now, gate, List::of).period());
+        new HealthMonitor("t", 100_000_000, 0, 4, () -> now, gate, List::of).checkInterval());
     assertEquals(
-        Duration.ofMillis(5), new HealthMonitor("t", 1, 0, 4, () -> now, gate, List::of).period());
+        Duration.ofMillis(5),
+        new HealthMonitor("t", 1, 0, 4, () -> now, gate, List::of).checkInterval());
   }
 
   @Test
   void aHandlerThatHangsIsFoundAndForgottenWhenItReturns() {
     InFlightMessage work = arrives();
-    monitor.began(Arrivals.call(work));
+    monitor.onCallStarted(Arrivals.call(work));
     assertEquals(Status.UP, after(MINUTE / 4));
     assertEquals(Status.STUCK, after(5 * MINUTE));
-    monitor.ended(Arrivals.call(work), null);
-    held.settled(work);
+    monitor.onCallEnded(Arrivals.call(work), null);
+    held.removeSettled(work);
     settled++;
     assertEquals(Status.UP, after(MINUTE / 4));
   }
@@ -90,17 +91,17 @@ class HealthMonitorTest {
   @Test
   void failuresInARowAreCountedUntilOneCallEndsWell() {
     InFlightMessage work = arrives();
-    for (int i = 0; i < HealthRules.MANY_FAILURES; i++) {
+    for (int i = 0; i < HealthRules.CONSECUTIVE_FAILURE_THRESHOLD; i++) {
       assertEquals(Status.UP, after(1));
-      monitor.began(Arrivals.call(work));
-      monitor.ended(Arrivals.call(work), new IllegalStateException("secret"));
+      monitor.onCallStarted(Arrivals.call(work));
+      monitor.onCallEnded(Arrivals.call(work), new IllegalStateException("secret"));
     }
     assertEquals(Status.DEGRADED, after(1));
     assertEquals(
         "the last 10 calls of the handler all failed, at last by java.lang.IllegalStateException",
         monitor.health().reason());
-    monitor.began(Arrivals.call(work));
-    monitor.ended(Arrivals.call(work), null);
+    monitor.onCallStarted(Arrivals.call(work));
+    monitor.onCallEnded(Arrivals.call(work), null);
     assertEquals(Status.UP, after(1));
   }
 
@@ -108,9 +109,9 @@ class HealthMonitorTest {
   void aFailureOnARevokedLaneIsNotCounted() {
     InFlightMessage work = arrives();
     work.lane.close();
-    for (int i = 0; i < 2 * HealthRules.MANY_FAILURES; i++) {
-      monitor.began(Arrivals.call(work));
-      monitor.ended(Arrivals.call(work), new InterruptedException());
+    for (int i = 0; i < 2 * HealthRules.CONSECUTIVE_FAILURE_THRESHOLD; i++) {
+      monitor.onCallStarted(Arrivals.call(work));
+      monitor.onCallEnded(Arrivals.call(work), new InterruptedException());
     }
     assertEquals(Status.UP, after(1));
   }
@@ -119,10 +120,10 @@ class HealthMonitorTest {
   void aBrokenSubscriptionIsStuckOnlyIfAnAttemptToJoinDoesNotReturn() {
     arrives();
     assertEquals(Status.UP, after(MINUTE / 4));
-    monitor.broke(new IllegalStateException("fenced"), held);
+    monitor.onSubscriptionFailed(new IllegalStateException("fenced"), held);
     assertEquals(Status.DEGRADED, monitor.health().status());
     now += 60 * MINUTE;
-    monitor.joinFailed(new IllegalStateException());
+    monitor.onJoinFailed(new IllegalStateException());
     assertEquals(Status.DEGRADED, monitor.health().status());
     now += 5 * MINUTE;
     assertEquals(Status.STUCK, monitor.health().status());
@@ -131,9 +132,9 @@ class HealthMonitorTest {
 
   @Test
   void aThreadThatDiedStaysDead() {
-    monitor.died(new OutOfMemoryError("test"));
-    monitor.closing();
-    monitor.closed();
+    monitor.onPollingThreadDied(new OutOfMemoryError("test"));
+    monitor.onClosing();
+    monitor.onClosed();
     assertEquals(Status.STUCK, monitor.health().status());
     assertTrue(monitor.health().reason().contains("OutOfMemoryError"));
   }
@@ -141,30 +142,31 @@ class HealthMonitorTest {
   @Test
   void lossesOfLanesAreForgottenAfterTenMinutes() {
     for (int i = 0; i < 3; i++) {
-      monitor.lostLanes();
+      monitor.onLanesLost();
     }
     assertEquals(Status.DEGRADED, monitor.health().status());
     now += 11 * MINUTE;
-    monitor.polled(held, 0, member);
+    monitor.onPollCompleted(held, 0, member);
     assertEquals(Status.UP, monitor.health().status());
   }
 
   @Test
   void postponedMessagesAreNotReportedOnceAnotherMemberHasThem() {
     Call call = Arrivals.call(arrives());
-    monitor.began(call);
-    monitor.ended(call, new Postponed("not now"));
+    monitor.onCallStarted(call);
+    monitor.onCallEnded(call, new Postponed("not now"));
     assertEquals(Status.DEGRADED, after(MINUTE / 4));
-    held.remove(List.of(0));
+    held.removeLanes(List.of(0));
     assertEquals(Status.UP, after(MINUTE / 4));
   }
 
   @Test
   void anOutageOfTheDedupeStoreIsNotBlamedOnTheHandler() {
     InFlightMessage work = arrives();
-    for (int i = 0; i < HealthRules.MANY_FAILURES; i++) {
-      monitor.began(Arrivals.call(work));
-      monitor.ended(Arrivals.call(work), DedupeFailed.toClaim(new IllegalStateException("secret")));
+    for (int i = 0; i < HealthRules.CONSECUTIVE_FAILURE_THRESHOLD; i++) {
+      monitor.onCallStarted(Arrivals.call(work));
+      monitor.onCallEnded(
+          Arrivals.call(work), DedupeFailed.claimFailure(new IllegalStateException("secret")));
     }
     assertEquals(Status.DEGRADED, after(1));
     assertEquals(
@@ -177,11 +179,12 @@ class HealthMonitorTest {
 
   @Test
   void aBrokenSubscriptionIsReportedWithTheLatestAnswerOfTheBroker() {
-    monitor.broke(new TransportException(Verdict.UNKNOWN, "the connection was cut"), held);
+    monitor.onSubscriptionFailed(
+        new TransportException(Verdict.UNKNOWN, "the connection was cut"), held);
     assertTrue(monitor.health().reason().contains("the connection was cut"));
-    monitor.joinFailed(new TransportException(Verdict.REFUSED, "the login was refused"));
+    monitor.onJoinFailed(new TransportException(Verdict.REFUSED, "the login was refused"));
     assertTrue(monitor.health().reason().contains("the login was refused"));
-    monitor.joinFailed(new IllegalStateException("secret"));
+    monitor.onJoinFailed(new IllegalStateException("secret"));
     assertFalse(monitor.health().reason().contains("secret"));
   }
 }

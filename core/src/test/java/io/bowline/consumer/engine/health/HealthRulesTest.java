@@ -31,8 +31,8 @@ class HealthRulesTest {
   private final HealthRules diagnosis = new HealthRules(5 * MINUTE, 0);
 
   private Health at60Min(Loop loop, Held held, Calls calls, Gate.State gate) {
-    return diagnosis.of(
-        new HealthSnapshot(loop, held, calls, gate, List.of(), Flow.FREE, 0), 60 * MINUTE);
+    return diagnosis.evaluate(
+        new HealthSnapshot(loop, held, calls, gate, List.of(), Flow.UNOBSTRUCTED, 0), 60 * MINUTE);
   }
 
   private static Held held(@Nullable Place running, @Nullable Place failing) {
@@ -53,18 +53,18 @@ class HealthRulesTest {
   void aLostConnectionIsReportedAlsoWhileNothingIsHeld() {
     List<String> lost = List.of("the connection 'consuming' is lost");
     HealthSnapshot snapshot =
-        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, lost, Flow.FREE, 0);
-    assertEquals(new Health(Status.DEGRADED, lost), diagnosis.of(snapshot, 60 * MINUTE));
+        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, lost, Flow.UNOBSTRUCTED, 0);
+    assertEquals(new Health(Status.DEGRADED, lost), diagnosis.evaluate(snapshot, 60 * MINUTE));
   }
 
   @Test
   void lanesThatAreLostAgainAndAgainAreReported() {
     HealthSnapshot once =
-        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), Flow.FREE, 2);
-    assertEquals(Status.UP, diagnosis.of(once, 60 * MINUTE).status());
+        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), Flow.UNOBSTRUCTED, 2);
+    assertEquals(Status.UP, diagnosis.evaluate(once, 60 * MINUTE).status());
     HealthSnapshot often =
-        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), Flow.FREE, 3);
-    Health health = diagnosis.of(often, 60 * MINUTE);
+        new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), Flow.UNOBSTRUCTED, 3);
+    Health health = diagnosis.evaluate(often, 60 * MINUTE);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(health.reason().contains("lost 3 times"), health::reason);
   }
@@ -95,9 +95,15 @@ class HealthRulesTest {
     Place hung = place(55, 0);
     HealthSnapshot snapshot =
         new HealthSnapshot(
-            TURNING, new Held(1, 0, hung, null, 0, 0, 0), WELL, OPEN, List.of(), Flow.FREE, 0);
-    assertEquals(Status.UP, diagnosis.of(snapshot, 60 * MINUTE - 1).status());
-    assertEquals(Status.STUCK, diagnosis.of(snapshot, 60 * MINUTE).status());
+            TURNING,
+            new Held(1, 0, hung, null, 0, 0, 0),
+            WELL,
+            OPEN,
+            List.of(),
+            Flow.UNOBSTRUCTED,
+            0);
+    assertEquals(Status.UP, diagnosis.evaluate(snapshot, 60 * MINUTE - 1).status());
+    assertEquals(Status.STUCK, diagnosis.evaluate(snapshot, 60 * MINUTE).status());
   }
 
   @Test
@@ -167,9 +173,11 @@ class HealthRulesTest {
     Health health = at60Min(none, held, WELL, OPEN);
     assertEquals(Status.DEGRADED, health.status());
     assertTrue(health.reason().endsWith("no call of the handler has returned"), health::reason);
-    HealthSnapshot same = new HealthSnapshot(none, held, WELL, OPEN, List.of(), Flow.FREE, 0);
-    assertEquals(Status.UP, new HealthRules(60 * MINUTE, 0).of(same, 60 * MINUTE).status());
-    assertEquals(Status.UP, new HealthRules(MINUTE, 2 * MINUTE).of(same, 60 * MINUTE).status());
+    HealthSnapshot same =
+        new HealthSnapshot(none, held, WELL, OPEN, List.of(), Flow.UNOBSTRUCTED, 0);
+    assertEquals(Status.UP, new HealthRules(60 * MINUTE, 0).evaluate(same, 60 * MINUTE).status());
+    assertEquals(
+        Status.UP, new HealthRules(MINUTE, 2 * MINUTE).evaluate(same, 60 * MINUTE).status());
   }
 
   @Test
@@ -177,11 +185,11 @@ class HealthRulesTest {
     Flow flow = new Flow(List.of(), new Obstacle("lane 2 has no leader", 60 * MINUTE), Map.of());
     HealthSnapshot snapshot =
         new HealthSnapshot(TURNING, Held.NOTHING, WELL, OPEN, List.of(), flow, 0);
-    assertEquals(Status.UP, diagnosis.of(snapshot, 60 * MINUTE + 2 * SECOND).status());
+    assertEquals(Status.UP, diagnosis.evaluate(snapshot, 60 * MINUTE + 2 * SECOND).status());
     assertEquals(
         new Health(
             Status.DEGRADED, List.of("reading has been failing for 3 s: lane 2 has no leader")),
-        diagnosis.of(snapshot, 60 * MINUTE + 3 * SECOND));
+        diagnosis.evaluate(snapshot, 60 * MINUTE + 3 * SECOND));
   }
 
   @Test
@@ -277,9 +285,9 @@ class HealthRulesTest {
 
   @Test
   void spansAreInWords() {
-    assertEquals("0 s", HealthSnapshot.span(-5));
-    assertEquals("59 s", HealthSnapshot.span(59 * SECOND + 1));
-    assertEquals("1 min", HealthSnapshot.span(MINUTE));
-    assertEquals("2 h 5 min", HealthSnapshot.span(125 * MINUTE + 7));
+    assertEquals("0 s", HealthSnapshot.formatDuration(-5));
+    assertEquals("59 s", HealthSnapshot.formatDuration(59 * SECOND + 1));
+    assertEquals("1 min", HealthSnapshot.formatDuration(MINUTE));
+    assertEquals("2 h 5 min", HealthSnapshot.formatDuration(125 * MINUTE + 7));
   }
 }

@@ -22,14 +22,14 @@ class HeldMessageScanTest {
   private final HeldMessageScan sweep = new HeldMessageScan();
 
   private InFlightMessage arrives(int lane) {
-    InFlightMessage inFlight = Arrivals.of(held.lane(lane), "k", 1);
-    held.arrived(inFlight);
+    InFlightMessage inFlight = Arrivals.of(held.getOrCreateLane(lane), "k", 1);
+    held.addArrived(inFlight);
     return inFlight;
   }
 
   private Held update(long now) {
-    sweep.leaves(held.takeLeft());
-    return sweep.over(held, List.of(), 7, now);
+    sweep.watchRunningOfRemovedLanes(held.takeRunningOfRemovedLanes());
+    return sweep.scanMessages(held, List.of(), 7, now);
   }
 
   private static Place there(@Nullable Place place) {
@@ -41,26 +41,26 @@ class HeldMessageScanTest {
   void aCallCountsFromTheFirstLookThatSawItAndTheLongestIsReported() {
     InFlightMessage first = arrives(0);
     InFlightMessage second = arrives(1);
-    assertNull(update(10).running());
-    first.step();
-    assertEquals(20, there(update(20).running()).since());
-    second.step();
-    assertEquals(20, there(update(30).running()).since());
-    first.step();
+    assertNull(update(10).longestRunning());
+    first.toggleRunning();
+    assertEquals(20, there(update(20).longestRunning()).sinceNanos());
+    second.toggleRunning();
+    assertEquals(20, there(update(30).longestRunning()).sinceNanos());
+    first.toggleRunning();
     Held later = update(40);
-    assertEquals(30, there(later.running()).since());
+    assertEquals(30, there(later.longestRunning()).sinceNanos());
     assertEquals(2, later.messages());
-    assertEquals(7, later.since());
+    assertEquals(7, later.sinceNanos());
   }
 
   @Test
   void theNextCallOfAMessageIsAnother() {
     InFlightMessage inFlight = arrives(0);
-    inFlight.step();
+    inFlight.toggleRunning();
     update(10);
-    inFlight.step();
-    inFlight.step();
-    assertEquals(20, there(update(20).running()).since());
+    inFlight.toggleRunning();
+    inFlight.toggleRunning();
+    assertEquals(20, there(update(20).longestRunning()).sinceNanos());
   }
 
   @Test
@@ -69,23 +69,23 @@ class HeldMessageScanTest {
     inFlight.attempts.restore(1, 0);
     update(10);
     inFlight.attempts.restore(5, 0);
-    Place failing = there(update(50).failing());
-    assertEquals(10, failing.since());
-    assertEquals(5, failing.calls());
-    held.settled(inFlight);
-    assertNull(update(60).failing());
+    Place failing = there(update(50).longestFailing());
+    assertEquals(10, failing.sinceNanos());
+    assertEquals(5, failing.failedCalls());
+    held.removeSettled(inFlight);
+    assertNull(update(60).longestFailing());
   }
 
   @Test
   void laterMessagesOfTheLaneAreCounted() {
     InFlightMessage inFlight = arrives(3);
-    inFlight.step();
+    inFlight.toggleRunning();
     for (int i = 0; i < 4; i++) {
-      held.settled(arrives(3));
+      held.removeSettled(arrives(3));
     }
     arrives(1);
-    Place hung = there(update(10).running());
-    assertEquals(4, hung.behind());
+    Place hung = there(update(10).longestRunning());
+    assertEquals(4, hung.laterMessageCount());
     assertEquals("message id of orders (lane 3, position 0)", hung.message());
   }
 
@@ -93,26 +93,26 @@ class HeldMessageScanTest {
   void aHandlerThatHangsIsSeenAfterItsLaneIsGone() {
     InFlightMessage hung = arrives(0);
     arrives(0);
-    hung.step();
+    hung.toggleRunning();
     update(10);
-    held.remove(List.of(0));
-    assertEquals(10, there(update(20).running()).since());
-    assertNull(hung.next, "it keeps no other in memory");
-    hung.step();
-    assertNull(update(30).running());
+    held.removeLanes(List.of(0));
+    assertEquals(10, there(update(20).longestRunning()).sinceNanos());
+    assertNull(hung.nextInLane, "it keeps no other in memory");
+    hung.toggleRunning();
+    assertNull(update(30).longestRunning());
   }
 
   @Test
   void settlingInAnyOrderKeepsTheOrderOfTheRest() {
-    LaneMessages lane = held.lane(0);
+    LaneMessages lane = held.getOrCreateLane(0);
     List<InFlightMessage> works = List.of(arrives(0), arrives(0), arrives(0), arrives(0));
-    held.settled(works.get(2));
-    held.settled(works.get(0));
+    held.removeSettled(works.get(2));
+    held.removeSettled(works.get(0));
     assertEquals(works.get(1), lane.oldest());
-    assertEquals(works.get(3), works.get(1).next);
-    held.settled(works.get(3));
-    assertNull(works.get(1).next);
-    held.settled(works.get(1));
+    assertEquals(works.get(3), works.get(1).nextInLane);
+    held.removeSettled(works.get(3));
+    assertNull(works.get(1).nextInLane);
+    held.removeSettled(works.get(1));
     assertNull(lane.oldest());
     assertEquals(arrives(0), lane.oldest());
   }

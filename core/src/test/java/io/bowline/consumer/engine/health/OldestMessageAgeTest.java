@@ -31,43 +31,43 @@ class OldestMessageAgeTest {
   }
 
   private InFlightMessage arrives(int lane, String id) {
-    InFlightMessage inFlight = Arrivals.stamped(held.lane(lane), id);
-    held.arrived(inFlight);
+    InFlightMessage inFlight = Arrivals.stamped(held.getOrCreateLane(lane), id);
+    held.addArrived(inFlight);
     return inFlight;
   }
 
   private double update() {
     age.update(held);
-    return age.seconds();
+    return age.ageSeconds();
   }
 
   @Test
   void itIsThatOfTheOldestFrontOfALaneAndGrows() {
-    assertEquals(0, age.seconds());
+    assertEquals(0, age.ageSeconds());
     arrives(0, idOf(NOW.minusSeconds(3)));
     InFlightMessage oldest = arrives(1, idOf(NOW.minusSeconds(7)));
     arrives(2, idOf(NOW.minusSeconds(1)));
     assertEquals(7, update());
     nanos.addAndGet(Duration.ofMillis(1_500).toNanos());
-    assertEquals(8.5, age.seconds());
-    held.settled(oldest);
+    assertEquals(8.5, age.ageSeconds());
+    held.removeSettled(oldest);
     assertEquals(4.5, update());
   }
 
   @Test
   void withNothingInMemoryItIsNone() {
-    held.settled(arrives(0, idOf(NOW.minusSeconds(3))));
+    held.removeSettled(arrives(0, idOf(NOW.minusSeconds(3))));
     assertEquals(0, update());
     arrives(0, idOf(NOW.minusSeconds(3)));
     assertEquals(3, update());
-    held.remove(List.of(0));
+    held.removeLanes(List.of(0));
     assertEquals(0, update());
   }
 
   @Test
   void anIdWithoutTimeHasNoAge() {
     arrives(0, "order-17");
-    held.arrived(Arrivals.of(held.lane(1), "k", 1));
+    held.addArrived(Arrivals.of(held.getOrCreateLane(1), "k", 1));
     assertTrue(Double.isNaN(update()));
     arrives(2, idOf(NOW.minusSeconds(2)));
     assertEquals(2, update());

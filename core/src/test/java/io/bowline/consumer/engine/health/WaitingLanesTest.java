@@ -27,24 +27,25 @@ class WaitingLanesTest {
 
   /** Adds messages of a key; returns the first. */
   private InFlightMessage arrive(int lane, String key, int count) {
-    InFlightMessage first = Arrivals.of(held.lane(lane), key, 1);
-    held.arrived(first);
+    InFlightMessage first = Arrivals.of(held.getOrCreateLane(lane), key, 1);
+    held.addArrived(first);
     for (int i = 1; i < count; i++) {
-      held.arrived(Arrivals.of(held.lane(lane), key, 1));
+      held.addArrived(Arrivals.of(held.getOrCreateLane(lane), key, 1));
     }
     return first;
   }
 
   private static void fail(InFlightMessage inFlight) {
-    inFlight.attempts.failed(new IOException(), true);
+    inFlight.attempts.recordFailure(new IOException(), true);
   }
 
   private String at(int second) {
     long now = second * SECOND;
-    full.forEach(lane -> held.lane(lane).full = true);
-    scan.over(held, List.of(), 0, now);
+    full.forEach(lane -> held.getOrCreateLane(lane).wasFull = true);
+    scan.scanMessages(held, List.of(), 0, now);
     List<String> reasons = new ArrayList<>();
-    WaitingLaneText.describe(lanes.over(held, lane -> limit, prefetches, now), now, reasons);
+    WaitingLaneText.describe(
+        lanes.findWaitingLanes(held, lane -> limit, prefetches, now), now, reasons);
     return String.join("\n", reasons);
   }
 
@@ -84,7 +85,7 @@ class WaitingLanesTest {
     for (int i = 0; i < 100; i++) {
       arrive(0, "k" + i, 1);
     }
-    held.lane(0).readyKeys.set(100);
+    held.getOrCreateLane(0).readyQueueCount.set(100);
     full.add(0);
     at(0);
     assertEquals("", at(60));
@@ -92,7 +93,7 @@ class WaitingLanesTest {
 
   @Test
   void aCallThatDoesNotReturnIsTheCause() {
-    arrive(0, "k", 50).step();
+    arrive(0, "k", 50).toggleRunning();
     full.add(0);
     at(0);
     assertEquals("", at(9));
@@ -106,7 +107,7 @@ class WaitingLanesTest {
     at(0);
     assertTrue(at(10).contains("For 10 s it has had more messages than one handler finishes"));
     for (int i = 0; i < 4; i++) {
-      arrive(1, "k" + i, 1).begin();
+      arrive(1, "k" + i, 1).tryBeginWork();
     }
     assertEquals("", at(11));
   }
@@ -117,10 +118,10 @@ class WaitingLanesTest {
     full.add(0);
     String said = "";
     for (int second = 0; second <= 10; second++) {
-      InFlightMessage front = Objects.requireNonNull(held.lane(0).oldest());
+      InFlightMessage front = Objects.requireNonNull(held.getOrCreateLane(0).oldest());
       fail(front);
       said = at(second);
-      held.settled(front);
+      held.removeSettled(front);
     }
     assertTrue(said.contains("have failed one after another, at last by java.io.IOExc"), said);
     assertTrue(at(13).contains("more messages than one handler finishes"));

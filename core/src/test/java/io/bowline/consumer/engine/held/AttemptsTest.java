@@ -16,28 +16,28 @@ final class AttemptsTest {
 
   @Test
   void aFailureUsesAnAttemptUnlessItIsADeferralOrAnOutage() {
-    attempts.deferred(failure);
-    attempts.failed(failure, false);
-    assertEquals(0, attempts.counted());
-    assertEquals(1, attempts.next(1));
+    attempts.recordDeferral(failure);
+    attempts.recordFailure(failure, false);
+    assertEquals(0, attempts.usedAttempts());
+    assertEquals(1, attempts.nextAttemptNumber(1));
     assertFalse(attempts.isFresh());
     assertTrue(attempts.blocksKey());
 
-    attempts.failed(failure, true);
-    assertEquals(1, attempts.counted());
-    assertEquals(1, attempts.last(1));
-    assertEquals(2, attempts.next(1));
+    attempts.recordFailure(failure, true);
+    assertEquals(1, attempts.usedAttempts());
+    assertEquals(1, attempts.lastAttemptNumber(1));
+    assertEquals(2, attempts.nextAttemptNumber(1));
   }
 
   @Test
   void aMessageThatLeavesAFailedBatchHasAllItsAttempts() {
-    attempts.failedBehindAnother(true);
-    attempts.recorded(1);
-    attempts.failedInBatch(failure);
+    attempts.recordSharedFailure(true);
+    attempts.setStoredAttempts(1);
+    attempts.recordFailureInBatch(failure);
 
-    assertEquals(0, attempts.counted());
-    assertEquals(1, attempts.countedWithLastCall());
-    assertEquals(1, attempts.callLimit());
+    assertEquals(0, attempts.usedAttempts());
+    assertEquals(1, attempts.usedAttemptsWithLastCall());
+    assertEquals(1, attempts.batchSizeLimit());
     assertFalse(attempts.blocksKey());
     assertSame(failure, attempts.takeFailureInBatch());
     assertNull(attempts.takeFailureInBatch());
@@ -45,30 +45,30 @@ final class AttemptsTest {
 
   @Test
   void theCountOfAStoreAppliesIfItIsHigher() {
-    attempts.failed(failure, true);
-    attempts.recorded(4);
-    assertEquals(4, attempts.counted());
-    attempts.forgiveRecorded();
-    assertEquals(3, attempts.counted());
-    assertEquals(3, attempts.next(1));
+    attempts.recordFailure(failure, true);
+    attempts.setStoredAttempts(4);
+    assertEquals(4, attempts.usedAttempts());
+    attempts.decrementStoredAttempts();
+    assertEquals(3, attempts.usedAttempts());
+    assertEquals(3, attempts.nextAttemptNumber(1));
   }
 
   @Test
   void aDeliveryThatNeverReachedTheHandlerIsNoAttempt() {
-    attempts.deliveredUnseen(2);
-    assertEquals(1, attempts.next(3));
-    assertEquals(2, attempts.next(4));
+    attempts.setUnseenDeliveries(2);
+    assertEquals(1, attempts.nextAttemptNumber(3));
+    assertEquals(2, attempts.nextAttemptNumber(4));
   }
 
   /** Their back-offs grow by these counts, and health reports the message. */
   @Test
   void deferralsAndFailedDeadLettersAreCounted() {
-    attempts.deferred(failure);
+    attempts.recordDeferral(failure);
     assertEquals(1, attempts.deferrals());
     assertTrue(attempts.blocksKey());
     assertFalse(attempts.awaitsDeadLetter());
 
-    assertEquals(1, attempts.deadLetterFailed());
+    assertEquals(1, attempts.countFailedDeadLetter());
     assertTrue(attempts.awaitsDeadLetter());
   }
 }

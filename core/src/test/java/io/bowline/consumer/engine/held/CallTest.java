@@ -22,7 +22,7 @@ class CallTest {
         }
       };
 
-  private final LaneMessages lane = new HeldMessages().lane(0);
+  private final LaneMessages lane = new HeldMessages().getOrCreateLane(0);
 
   /** Its caller passes such a queue on, which would then have two owners. */
   @Test
@@ -34,7 +34,7 @@ class CallTest {
     assertThrows(OutOfMemoryError.class, () -> call.add(new KeyQueue("c", lane), TOO_MANY));
     assertThrows(OutOfMemoryError.class, () -> call.add(call.queue, TOO_MANY));
 
-    assertEquals(List.of(second), call.joined());
+    assertEquals(List.of(second), call.joinedQueues());
     assertEquals(2, call.size());
   }
 }

@@ -53,14 +53,14 @@ class EarlierDeliveriesTest {
 
   @Test
   void anotherMessageAtThePositionOfAHandledOneIsNotSkipped() {
-    earlier.handled(new WithOneId(OptionalLong.of(1_000), "a", 1));
+    earlier.rememberHandled(new WithOneId(OptionalLong.of(1_000), "a", 1));
     assertTrue(earlier.wasHandled(new WithOneId(OptionalLong.of(1_000), "a", 2)));
     assertFalse(earlier.wasHandled(new WithOneId(OptionalLong.of(2_000), "a", 2)));
   }
 
   @Test
   void anotherMessageWithTheIdOfAHandledOneIsNotSkipped() {
-    earlier.handled(new WithOneId(OptionalLong.empty(), "a", 1));
+    earlier.rememberHandled(new WithOneId(OptionalLong.empty(), "a", 1));
     assertTrue(earlier.wasHandled(new WithOneId(OptionalLong.empty(), "a", 2)));
     assertFalse(earlier.wasHandled(new WithOneId(OptionalLong.empty(), "b", 2)));
   }

@@ -51,14 +51,14 @@ final class FinishedMessagesTest {
     List<InFlightMessage> works = List.of(work(), work());
     works.forEach(finished::add);
     assertEquals(2, all(finished.takeAll()).size());
-    works.forEach(inFlight -> assertNull(inFlight.finishedBefore));
+    works.forEach(inFlight -> assertNull(inFlight.finishedListLink));
   }
 
   @Test
   void aWaitEndsWithAsManyAsAreWanted() {
     finished.add(work());
     CompletableFuture<List<InFlightMessage>> taken =
-        CompletableFuture.supplyAsync(() -> all(finished.await(Machine.REAL, 3, LONG)));
+        CompletableFuture.supplyAsync(() -> all(finished.awaitAndTakeAll(Machine.REAL, 3, LONG)));
     finished.add(work());
     finished.add(work());
     assertEquals(3, taken.join().size());
@@ -67,13 +67,13 @@ final class FinishedMessagesTest {
   @Test
   void aWaitThatTimesOutReturnsTheFinishedMessages() {
     finished.add(work());
-    assertEquals(1, all(finished.await(Machine.REAL, 2, SHORT)).size());
+    assertEquals(1, all(finished.awaitAndTakeAll(Machine.REAL, 2, SHORT)).size());
   }
 
   @Test
   void anInterruptEndsAWaitAndStays() {
     Thread.currentThread().interrupt();
-    assertNull(finished.await(Machine.REAL, 1, LONG));
+    assertNull(finished.awaitAndTakeAll(Machine.REAL, 1, LONG));
     assertTrue(Thread.interrupted());
   }
 
@@ -92,7 +92,7 @@ final class FinishedMessagesTest {
     int taken = 0;
     for (int turn = 0; taken < each * lanes.size(); turn++) {
       InFlightMessage first =
-          turn % 2 == 0 ? finished.takeAll() : finished.await(Machine.REAL, 9, SHORT);
+          turn % 2 == 0 ? finished.takeAll() : finished.awaitAndTakeAll(Machine.REAL, 9, SHORT);
       for (InFlightMessage inFlight : all(first)) {
         assertEquals(++last[inFlight.lane.lane], numbers.remove(inFlight));
         taken++;

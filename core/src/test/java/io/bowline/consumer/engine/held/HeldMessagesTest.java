@@ -21,8 +21,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class HeldMessagesTest {
 
   private static InFlightMessage arrives(HeldMessages held, int lane, int bytes) {
-    InFlightMessage inFlight = Arrivals.of(held.lane(lane), "k", bytes);
-    held.arrived(inFlight);
+    InFlightMessage inFlight = Arrivals.of(held.getOrCreateLane(lane), "k", bytes);
+    held.addArrived(inFlight);
     return inFlight;
   }
 
@@ -31,10 +31,10 @@ class HeldMessagesTest {
     HeldMessages held = new HeldMessages();
     Delivery delivery = new Written(0, "key", Map.of("name", "x".repeat(996)), new byte[10], "0");
     InFlightMessage inFlight =
-        new InFlightMessage(delivery, held.lane(0), delivery.asReceived(), done -> {});
-    held.arrived(inFlight);
+        new InFlightMessage(delivery, held.getOrCreateLane(0), delivery.asReceived(), done -> {});
+    held.addArrived(inFlight);
     assertEquals(1_013, held.bytes());
-    held.settled(inFlight);
+    held.removeSettled(inFlight);
     assertEquals(0, held.bytes());
   }
 
@@ -43,17 +43,17 @@ class HeldMessagesTest {
     HeldMessages held = new HeldMessages();
     InFlightMessage gone = arrives(held, 1, 5);
     InFlightMessage kept = arrives(held, 2, 5);
-    List<LaneMessages> removed = held.remove(Set.of(1, 7));
+    List<LaneMessages> removed = held.removeLanes(Set.of(1, 7));
     assertEquals(1, removed.size());
     assertFalse(removed.get(0).isOpen());
-    assertEquals(1, held.messages());
-    held.settled(gone);
-    assertEquals(1, held.messages());
+    assertEquals(1, held.messageCount());
+    held.removeSettled(gone);
+    assertEquals(1, held.messageCount());
     arrives(held, 1, 5);
-    held.settled(gone);
-    assertEquals(2, held.messages(), "an older assignment's work is not the newer one's");
-    held.settled(kept);
-    assertEquals(1, held.messages());
+    held.removeSettled(gone);
+    assertEquals(2, held.messageCount(), "an older assignment's work is not the newer one's");
+    held.removeSettled(kept);
+    assertEquals(1, held.messageCount());
   }
 
   @Test
@@ -63,17 +63,17 @@ class HeldMessagesTest {
     HeldMessages held = new HeldMessages();
     List<InFlightMessage> open = new ArrayList<>();
     for (int i = 0; i < 20_000; i++) {
-      if (held.messages() < 50 && random.nextBoolean()) {
+      if (held.messageCount() < 50 && random.nextBoolean()) {
         open.add(arrives(held, random.nextInt(4), random.nextInt(60)));
       } else if (random.nextInt(20) == 0) {
-        held.remove(new HashSet<>(List.of(random.nextInt(4))));
+        held.removeLanes(new HashSet<>(List.of(random.nextInt(4))));
       } else if (!open.isEmpty()) {
-        held.settled(open.remove(random.nextInt(open.size())));
+        held.removeSettled(open.remove(random.nextInt(open.size())));
       }
-      assertTrue(held.messages() >= 0 && held.messages() <= 50, "seed " + seed);
+      assertTrue(held.messageCount() >= 0 && held.messageCount() <= 50, "seed " + seed);
     }
-    open.forEach(held::settled);
-    assertEquals(0, held.messages(), "seed " + seed);
+    open.forEach(held::removeSettled);
+    assertEquals(0, held.messageCount(), "seed " + seed);
     assertEquals(0, held.bytes(), "seed " + seed);
   }
 
@@ -82,10 +82,10 @@ class HeldMessagesTest {
     HeldMessages held = new HeldMessages();
     InFlightMessage waiting = arrives(held, 1, 5);
 
-    assertEquals(List.of(waiting.lane), held.close());
+    assertEquals(List.of(waiting.lane), held.closeAllLanes());
 
-    assertFalse(waiting.begin());
-    assertEquals(List.of(waiting), held.list());
+    assertFalse(waiting.tryBeginWork());
+    assertEquals(List.of(waiting), held.listMessages());
   }
 
   @Test
@@ -94,18 +94,18 @@ class HeldMessagesTest {
     InFlightMessage first = arrives(held, 1, 5);
     InFlightMessage second = arrives(held, 2, 5);
     InFlightMessage unfinished = arrives(held, 3, 5);
-    held.awaitsSave(first);
-    held.awaitsSave(second);
+    held.markAwaitingSave(first);
+    held.markAwaitingSave(second);
     assertEquals(Set.of(1, 2), Set.copyOf(held.unsavedLanes()));
-    assertEquals(1, held.unfinished());
+    assertEquals(1, held.unfinishedCount());
 
-    held.settled(first);
-    held.remove(Set.of(2));
-    held.awaitsSave(second);
+    held.removeSettled(first);
+    held.removeLanes(Set.of(2));
+    held.markAwaitingSave(second);
     assertEquals(List.of(), held.unsavedLanes());
-    assertEquals(1, held.unfinished());
+    assertEquals(1, held.unfinishedCount());
 
-    held.settled(unfinished);
-    assertEquals(0, held.unfinished());
+    held.removeSettled(unfinished);
+    assertEquals(0, held.unfinishedCount());
   }
 }

@@ -17,10 +17,10 @@ class KeyQueueTest {
     InFlightMessage deferred = Arrivals.of(lane, "a", 0);
     InFlightMessage arrived = Arrivals.of(lane, "a", 0);
     queue.messages.add(deferred);
-    assertFalse(queue.letPass());
+    assertFalse(queue.tryDeferFront());
     queue.messages.add(arrived);
 
-    assertTrue(queue.continuesAtOnce());
+    assertTrue(queue.tryContinueWithoutPause());
     assertEquals(List.of(arrived, deferred), List.copyOf(queue.messages));
   }
 }

@@ -26,18 +26,18 @@ class KeySchedulerTest {
     assertEquals(Optional.empty(), scheduler.add(second));
     assertSame(first, scheduler.front(queue));
     assertSame(first, scheduler.front(queue));
-    scheduler.done(queue);
+    scheduler.removeFront(queue);
     assertSame(second, scheduler.front(queue));
-    scheduler.done(queue);
+    scheduler.removeFront(queue);
     assertNull(scheduler.front(queue));
   }
 
   @Test
   void anIdleLineMustBeStartedAgain() {
     KeyQueue queue = scheduler.add(Arrivals.of(lane, "a", 0)).orElseThrow();
-    scheduler.done(queue);
+    scheduler.removeFront(queue);
     assertEquals(Optional.empty(), scheduler.add(Arrivals.of(lane, "a", 0)), "not seen idle yet");
-    scheduler.done(queue);
+    scheduler.removeFront(queue);
     assertNull(scheduler.front(queue));
     assertTrue(scheduler.add(Arrivals.of(lane, "a", 0)).isPresent());
   }
@@ -57,7 +57,7 @@ class KeySchedulerTest {
     InFlightMessage fresh = Arrivals.of(new LaneMessages(0), "a", 0);
     assertEquals(Optional.empty(), scheduler.add(fresh));
     assertSame(running, scheduler.front(queue));
-    scheduler.done(queue);
+    scheduler.removeFront(queue);
     assertSame(fresh, scheduler.front(queue));
   }
 
@@ -77,27 +77,27 @@ class KeySchedulerTest {
   void laterMessagesPassOneThatIsOutOfTurnUntilOneSucceeds() {
     InFlightMessage[] works = works(4);
     KeyQueue queue = queue(works);
-    assertTrue(scheduler.letPass(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
     assertSame(works[1], scheduler.front(queue));
-    assertTrue(scheduler.letPass(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
     assertSame(works[2], scheduler.front(queue));
-    assertSame(works[0], scheduler.next(queue));
-    assertTrue(scheduler.letPass(queue));
+    assertSame(works[0], scheduler.advanceToNextMessage(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
     assertSame(works[1], scheduler.front(queue));
-    assertSame(works[0], scheduler.next(queue));
-    assertSame(works[3], scheduler.next(queue), "in the order of arrival");
-    assertNull(scheduler.next(queue));
+    assertSame(works[0], scheduler.advanceToNextMessage(queue));
+    assertSame(works[3], scheduler.advanceToNextMessage(queue), "in the order of arrival");
+    assertNull(scheduler.advanceToNextMessage(queue));
   }
 
   @Test
   void afterOneIsDoneEachDeferredMessageIsTriedAgain() {
     InFlightMessage[] works = works(3);
     KeyQueue queue = queue(works);
-    assertTrue(scheduler.letPass(queue));
-    assertTrue(scheduler.letPass(queue));
-    scheduler.done(queue);
+    assertTrue(scheduler.tryDeferFront(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
+    scheduler.removeFront(queue);
     assertSame(works[0], scheduler.front(queue));
-    assertTrue(scheduler.letPass(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
     assertSame(works[1], scheduler.front(queue));
   }
 
@@ -105,15 +105,15 @@ class KeySchedulerTest {
   void onceAllLetOthersPassTheyWaitInTheOrderOfArrival() {
     InFlightMessage[] works = works(3);
     KeyQueue queue = queue(works);
-    assertTrue(scheduler.letPass(queue));
-    assertTrue(scheduler.letPass(queue));
-    assertFalse(scheduler.letPass(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
+    assertFalse(scheduler.tryDeferFront(queue));
     int pause = scheduler.pause(queue).orElseThrow();
     assertTrue(scheduler.resume(queue, pause));
     assertSame(works[0], scheduler.front(queue));
-    assertTrue(scheduler.letPass(queue), "each has its turn again");
+    assertTrue(scheduler.tryDeferFront(queue), "each has its turn again");
     assertSame(works[1], scheduler.front(queue));
-    assertTrue(scheduler.letPass(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
     assertSame(works[2], scheduler.front(queue));
   }
 
@@ -121,58 +121,58 @@ class KeySchedulerTest {
   void anArrivalRunsAtOnceWhileAllOthersAreDeferred() {
     InFlightMessage[] works = works(2);
     KeyQueue queue = queue(works);
-    assertTrue(scheduler.letPass(queue));
-    assertFalse(scheduler.letPass(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
+    assertFalse(scheduler.tryDeferFront(queue));
     int pause = scheduler.pause(queue).orElseThrow();
     InFlightMessage fresh = Arrivals.of(lane, "a", 0);
     assertSame(queue, scheduler.add(fresh).orElseThrow());
     assertFalse(scheduler.resume(queue, pause));
     assertSame(fresh, scheduler.front(queue));
     assertEquals(Optional.empty(), scheduler.add(Arrivals.of(lane, "a", 0)), "it is run already");
-    assertSame(works[0], scheduler.next(queue));
+    assertSame(works[0], scheduler.advanceToNextMessage(queue));
   }
 
   @Test
   void anArrivalJustBeforeThePauseRunsAtOnce() {
     InFlightMessage[] works = works(2);
     KeyQueue queue = queue(works);
-    assertTrue(scheduler.letPass(queue));
-    assertFalse(scheduler.letPass(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
+    assertFalse(scheduler.tryDeferFront(queue));
     InFlightMessage fresh = Arrivals.of(lane, "a", 0);
     assertEquals(Optional.empty(), scheduler.add(fresh));
     assertEquals(OptionalInt.empty(), scheduler.pause(queue));
     assertSame(fresh, scheduler.front(queue));
-    assertSame(works[0], scheduler.next(queue), "in the order of arrival");
+    assertSame(works[0], scheduler.advanceToNextMessage(queue), "in the order of arrival");
   }
 
   @Test
   void arrivalsDoNotPutOffTheRetryOfThoseThatWait() {
     InFlightMessage[] works = works(1);
     KeyQueue queue = queue(works);
-    assertFalse(scheduler.letPass(queue));
+    assertFalse(scheduler.tryDeferFront(queue));
     int first = scheduler.pause(queue).orElseThrow();
     assertSame(queue, scheduler.add(Arrivals.of(lane, "a", 0)).orElseThrow());
-    assertFalse(scheduler.letPass(queue));
+    assertFalse(scheduler.tryDeferFront(queue));
     int second = scheduler.pause(queue).orElseThrow();
     assertTrue(scheduler.resume(queue, first));
     assertFalse(scheduler.resume(queue, second));
     assertSame(works[0], scheduler.front(queue));
-    assertTrue(scheduler.letPass(queue), "each has its turn again");
+    assertTrue(scheduler.tryDeferFront(queue), "each has its turn again");
   }
 
   @Test
   void aRetryThatIsDueWhileAnArrivalRunsFollowsIt() {
     InFlightMessage[] works = works(1);
     KeyQueue queue = queue(works);
-    assertFalse(scheduler.letPass(queue));
+    assertFalse(scheduler.tryDeferFront(queue));
     int pause = scheduler.pause(queue).orElseThrow();
     assertSame(queue, scheduler.add(Arrivals.of(lane, "a", 0)).orElseThrow());
     assertFalse(scheduler.resume(queue, pause));
-    assertFalse(scheduler.letPass(queue));
+    assertFalse(scheduler.tryDeferFront(queue));
     assertEquals(OptionalInt.empty(), scheduler.pause(queue));
     assertSame(works[0], scheduler.front(queue));
-    assertTrue(scheduler.letPass(queue), "each has its turn again");
-    assertFalse(scheduler.letPass(queue));
+    assertTrue(scheduler.tryDeferFront(queue), "each has its turn again");
+    assertFalse(scheduler.tryDeferFront(queue));
     assertTrue(scheduler.pause(queue).isPresent(), "only once");
   }
 
@@ -180,8 +180,8 @@ class KeySchedulerTest {
   void noMessagePassesOneThatWaitsForARetry() {
     InFlightMessage[] works = works(2);
     KeyQueue queue = queue(works);
-    assertTrue(scheduler.letPass(queue));
-    assertSame(works[0], scheduler.next(queue));
+    assertTrue(scheduler.tryDeferFront(queue));
+    assertSame(works[0], scheduler.advanceToNextMessage(queue));
     assertTrue(scheduler.pause(queue).isPresent());
     assertEquals(Optional.empty(), scheduler.add(Arrivals.of(lane, "a", 0)));
     assertSame(works[0], scheduler.front(queue));
@@ -192,7 +192,7 @@ class KeySchedulerTest {
     KeyScheduler batches = new KeyScheduler(2);
     KeyQueue queue = batches.add(Arrivals.of(lane, "a", 0)).orElseThrow();
     batches.add(Arrivals.of(lane, "a", 0));
-    assertFalse(batches.letPass(queue));
+    assertFalse(batches.tryDeferFront(queue));
   }
 
   private InFlightMessage[] works(int count) {
@@ -224,7 +224,7 @@ class KeySchedulerTest {
     KeyQueue one = scheduler.add(Arrivals.of(lane, null, 0)).orElseThrow();
     KeyQueue two = scheduler.add(Arrivals.of(lane, null, 0)).orElseThrow();
     assertNotSame(one, two);
-    scheduler.done(one);
+    scheduler.removeFront(one);
     assertNull(scheduler.front(one));
   }
 
@@ -241,15 +241,15 @@ class KeySchedulerTest {
     InFlightMessage ofOtherLane = Arrivals.of(new LaneMessages(1), "a", 0);
     List<KeyQueue> idle =
         scheduler.add(List.of(first, second, ofOtherLane, Arrivals.of(lane, "a", 0)));
-    first.size = 10;
-    second.size = 10;
+    first.sizeBytes = 10;
+    second.sizeBytes = 10;
     assertEquals(1, idle.size());
     KeyQueue queue = idle.get(0);
 
-    assertEquals(List.of(first, second), scheduler.first(queue, 9, 99));
-    assertEquals(List.of(first, second), scheduler.first(queue, 2, 20));
-    assertEquals(List.of(first), scheduler.first(queue, 1, 99));
-    assertEquals(List.of(first), scheduler.first(queue, 9, 0));
+    assertEquals(List.of(first, second), scheduler.peekFirstMessages(queue, 9, 99));
+    assertEquals(List.of(first, second), scheduler.peekFirstMessages(queue, 2, 20));
+    assertEquals(List.of(first), scheduler.peekFirstMessages(queue, 1, 99));
+    assertEquals(List.of(first), scheduler.peekFirstMessages(queue, 9, 0));
   }
 
   /** A message that joined a queue which has ended would never be handled. */
@@ -270,12 +270,12 @@ class KeySchedulerTest {
     InFlightMessage[] works = works(3);
     KeyQueue queue = queue(works);
     works[1].finish(Ending.HANDLED);
-    assertSame(works[2], scheduler.next(queue));
+    assertSame(works[2], scheduler.advanceToNextMessage(queue));
   }
 
   @Test
   void aQueueContinuesAtItsFrontAfterAnInternalFailure() {
     InFlightMessage[] works = works(2);
-    assertSame(works[0], scheduler.restored(queue(works)));
+    assertSame(works[0], scheduler.resetAfterEngineFailure(queue(works)));
   }
 }

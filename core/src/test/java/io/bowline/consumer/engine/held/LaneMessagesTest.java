@@ -12,21 +12,21 @@ class LaneMessagesTest {
 
   @Test
   void runningCallsAreCounted() {
-    assertTrue(lane.begin());
-    assertTrue(lane.begin());
-    assertEquals(2, lane.running());
-    lane.end();
-    assertEquals(1, lane.running());
+    assertTrue(lane.tryBeginWork());
+    assertTrue(lane.tryBeginWork());
+    assertEquals(2, lane.runningCount());
+    lane.endWork();
+    assertEquals(1, lane.runningCount());
   }
 
   @Test
   void nothingBeginsAfterTheClosing() {
-    assertTrue(lane.begin());
+    assertTrue(lane.tryBeginWork());
     lane.close();
-    assertFalse(lane.begin());
+    assertFalse(lane.tryBeginWork());
     assertFalse(lane.isOpen());
-    assertEquals(1, lane.running());
-    lane.end();
-    assertEquals(0, lane.running());
+    assertEquals(1, lane.runningCount());
+    lane.endWork();
+    assertEquals(0, lane.runningCount());
   }
 }

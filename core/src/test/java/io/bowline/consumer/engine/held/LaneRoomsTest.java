@@ -21,8 +21,8 @@ class LaneRoomsTest {
   private LaneRooms rooms = new LaneRooms(held, MESSAGES, BYTES, 64, 1);
 
   private InFlightMessage arrives(int lane, int bytes) {
-    InFlightMessage inFlight = Arrivals.of(held.lane(lane), "k", bytes);
-    held.arrived(inFlight);
+    InFlightMessage inFlight = Arrivals.of(held.getOrCreateLane(lane), "k", bytes);
+    held.addArrived(inFlight);
     return inFlight;
   }
 
@@ -30,7 +30,7 @@ class LaneRoomsTest {
   private void fill(int lanes, int bytes, int... backlogged) {
     int taken;
     do {
-      int max = rooms.update(lanes);
+      int max = rooms.recomputeRooms(lanes);
       int[] room = new int[backlogged.length];
       for (int i = 0; i < room.length; i++) {
         room[i] = rooms.applyAsInt(backlogged[i]);
@@ -46,41 +46,48 @@ class LaneRoomsTest {
 
   @Test
   void aLaneWhoseKeysWaitForHandlersReadsOnlyALittleAhead() {
-    held.lane(0).readyKeys.set(100);
+    held.getOrCreateLane(0).readyQueueCount.set(100);
     fill(16, 100, 0);
-    assertTrue(held.messages() > 750 && held.messages() <= 1_000, "held " + held.messages());
-    assertFalse(held.lane(0).full);
+    assertTrue(
+        held.messageCount() > 750 && held.messageCount() <= 1_000, "held " + held.messageCount());
+    assertFalse(held.getOrCreateLane(0).wasFull);
   }
 
   @Test
   void aLaneWhoseKeysWaitAtAnOpenCircuitReadsAsFarAsItMay() {
-    held.lane(0).gatedKeys.set(1_000);
-    rooms.search(true);
+    held.getOrCreateLane(0).gatedKeys.set(1_000);
+    rooms.setReadAheadForProbe(true);
     fill(1, 100, 0);
-    assertTrue(held.messages() > 31_900 && held.messages() <= MESSAGES, "held " + held.messages());
+    assertTrue(
+        held.messageCount() > 31_900 && held.messageCount() <= MESSAGES,
+        "held " + held.messageCount());
   }
 
   @Test
   void aLaneWithoutWorkForHandlersBorrowsUpToAQuarterOfTheWhole() {
     fill(16, 100, 0);
-    assertTrue(held.messages() > 8_900 && held.messages() <= 9_000, "held " + held.messages());
-    assertTrue(held.lane(0).full);
+    assertTrue(
+        held.messageCount() > 8_900 && held.messageCount() <= 9_000, "held " + held.messageCount());
+    assertTrue(held.getOrCreateLane(0).wasFull);
     assertTrue(rooms.applyAsInt(1) > 0);
   }
 
   @Test
   void theOnlyLaneOfATopicHasAllTheMemory() {
     fill(1, 100, 0);
-    assertTrue(held.messages() > 31_900 && held.messages() <= MESSAGES, "held " + held.messages());
+    assertTrue(
+        held.messageCount() > 31_900 && held.messageCount() <= MESSAGES,
+        "held " + held.messageCount());
   }
 
   @Test
   void lanesThatCannotBePausedAloneShareOneLimit() {
     rooms = new LaneRooms(held, 100, BYTES, 4, 1);
     fill(0, 10, 0);
-    assertTrue(held.messages() > 90 && held.messages() <= 100, "held " + held.messages());
-    assertEquals(0, rooms.update(0));
-    assertTrue(held.lane(0).full);
+    assertTrue(
+        held.messageCount() > 90 && held.messageCount() <= 100, "held " + held.messageCount());
+    assertEquals(0, rooms.recomputeRooms(0));
+    assertTrue(held.getOrCreateLane(0).wasFull);
   }
 
   @Test
@@ -91,9 +98,9 @@ class LaneRoomsTest {
       int most = 2 * lanes * (1 + random.nextInt(60));
       int size = 1 + random.nextInt(200);
       long bytes = 2L * lanes * (size + 1) * (1 + random.nextInt(60));
-      held.remove(Set.copyOf(held.lanes()));
+      held.removeLanes(Set.copyOf(held.laneNumbers()));
       for (int i = 0; i < 1_000; i++) {
-        held.settled(arrives(0, size));
+        held.removeSettled(arrives(0, size));
       }
       rooms = new LaneRooms(held, most, bytes, 1 + random.nextInt(64), 1);
       for (int lane = 0; lane < lanes - 1; lane++) {
@@ -104,8 +111,9 @@ class LaneRoomsTest {
       fill(lanes, size, lanes - 1);
       long reserve = Math.min(most, bytes / (size + 1)) / (2L * lanes);
       String trace = "round " + round + ", reserve " + reserve;
-      assertTrue(held.lane(lanes - 1).messages >= Math.max(1, reserve * 3 / 4), trace);
-      assertTrue(held.messages() <= most && held.bytes() <= bytes, trace);
+      assertTrue(
+          held.getOrCreateLane(lanes - 1).messageCount >= Math.max(1, reserve * 3 / 4), trace);
+      assertTrue(held.messageCount() <= most && held.bytes() <= bytes, trace);
     }
   }
 
@@ -114,14 +122,16 @@ class LaneRoomsTest {
     fill(16, 1 << 20, 0);
     assertTrue(held.bytes() <= 18L << 20, "held " + held.bytes());
     fill(16, 100, 1);
-    assertTrue(held.lane(1).messages > 8_000, "held " + held.lane(1).messages);
+    assertTrue(
+        held.getOrCreateLane(1).messageCount > 8_000,
+        "held " + held.getOrCreateLane(1).messageCount);
   }
 
   @Test
   void aLaneThatOvershootsByOnePollStopsNoOther() {
     rooms = new LaneRooms(held, MESSAGES, 1_000, 4, 1);
     arrives(0, 5_000);
-    assertTrue(rooms.update(4) > 0);
+    assertTrue(rooms.recomputeRooms(4) > 0);
     assertEquals(0, rooms.applyAsInt(0));
     assertEquals(1, rooms.applyAsInt(1));
   }
@@ -134,47 +144,49 @@ class LaneRoomsTest {
     rooms.limitBytes(BYTES / 16);
     fill(16, 10_000, 0, 1, 2, 3);
 
-    assertEquals(stalled, held.bytes() - held.lane(3).bytes);
-    assertTrue(held.lane(3).messages > 10, "held " + held.lane(3).messages);
+    assertEquals(stalled, held.bytes() - held.getOrCreateLane(3).bytes);
+    assertTrue(
+        held.getOrCreateLane(3).messageCount > 10, "held " + held.getOrCreateLane(3).messageCount);
   }
 
   @Test
   void messagesThatWereNotSeenYetMayBeLarge() {
     rooms = new LaneRooms(held, 1_000, 8 << 20, 4, 1);
-    assertEquals(8, rooms.update(1));
+    assertEquals(8, rooms.recomputeRooms(1));
     for (int i = 0; i < 500; i++) {
-      held.settled(arrives(0, 10));
+      held.removeSettled(arrives(0, 10));
     }
-    assertEquals(500, rooms.update(1));
+    assertEquals(500, rooms.recomputeRooms(1));
   }
 
   @Test
   void oneAtATimeWorks() {
     rooms = new LaneRooms(held, 1, 1, 1, 1);
-    assertEquals(1, rooms.update(8));
+    assertEquals(1, rooms.recomputeRooms(8));
     assertEquals(1, rooms.applyAsInt(3));
     InFlightMessage inFlight = arrives(3, 1_000);
-    assertEquals(0, rooms.update(8));
-    held.settled(inFlight);
-    assertEquals(1, rooms.update(8));
+    assertEquals(0, rooms.recomputeRooms(8));
+    held.removeSettled(inFlight);
+    assertEquals(1, rooms.recomputeRooms(8));
     assertEquals(1, rooms.applyAsInt(3));
   }
 
   @Test
   void aShareThatIsSmallerThanTheConcurrencyLeavesNoHandlerIdle() {
     rooms = new LaneRooms(held, 64, BYTES, 64, 1);
-    while (rooms.update(16) > 0 && rooms.applyAsInt(0) > 0) {
-      arrives(0, 10).begin();
+    while (rooms.recomputeRooms(16) > 0 && rooms.applyAsInt(0) > 0) {
+      arrives(0, 10).tryBeginWork();
     }
-    assertEquals(64, held.lane(0).running());
+    assertEquals(64, held.getOrCreateLane(0).runningCount());
   }
 
   @Test
   void stalledLanesTakeNothingFromTheReadAheadOfAWorkingOne() {
     fill(4, 100, 0, 1, 2);
-    held.lane(3).readyKeys.set(100);
+    held.getOrCreateLane(3).readyQueueCount.set(100);
     fill(4, 100, 3);
-    assertTrue(held.lane(3).messages > 750, "held " + held.lane(3).messages);
+    assertTrue(
+        held.getOrCreateLane(3).messageCount > 750, "held " + held.getOrCreateLane(3).messageCount);
   }
 
   /**
@@ -183,57 +195,57 @@ class LaneRoomsTest {
   @Test
   void aLaneCountsAsReadOnlyIfItHadRoomSinceTheLastQuestion() {
     for (int lanes : new int[] {0, 1}) {
-      held.remove(Set.of(0));
-      assertTrue(rooms.takeUnpaused(0));
+      held.removeLanes(Set.of(0));
+      assertTrue(rooms.takeStayedUnpaused(0));
       rooms = new LaneRooms(held, 1, BYTES, 1, 1);
-      held.settled(arrives(0, 10));
-      rooms.update(lanes);
-      assertTrue(rooms.takeUnpaused(0));
+      held.removeSettled(arrives(0, 10));
+      rooms.recomputeRooms(lanes);
+      assertTrue(rooms.takeStayedUnpaused(0));
 
       InFlightMessage filling = arrives(0, 10);
-      rooms.update(lanes);
-      assertFalse(rooms.takeUnpaused(0));
-      held.settled(filling);
-      rooms.update(lanes);
-      assertFalse(rooms.takeUnpaused(0), "it was paused until this update");
-      assertTrue(rooms.takeUnpaused(0));
+      rooms.recomputeRooms(lanes);
+      assertFalse(rooms.takeStayedUnpaused(0));
+      held.removeSettled(filling);
+      rooms.recomputeRooms(lanes);
+      assertFalse(rooms.takeStayedUnpaused(0), "it was paused until this update");
+      assertTrue(rooms.takeStayedUnpaused(0));
     }
   }
 
   @Test
   void aLaneReadsOnBehindARunOfOneKeyOnlyWhileHandlersAreFree() {
     rooms = new LaneRooms(held, MESSAGES, BYTES, 2, 1);
-    held.lane(0).begin();
-    held.lane(0).begin();
+    held.getOrCreateLane(0).tryBeginWork();
+    held.getOrCreateLane(0).tryBeginWork();
     fill(1, 100, 0);
-    assertTrue(held.messages() <= 1_000, "held " + held.messages());
+    assertTrue(held.messageCount() <= 1_000, "held " + held.messageCount());
 
-    held.lane(0).end();
+    held.getOrCreateLane(0).endWork();
     fill(1, 100, 0);
 
-    assertTrue(held.messages() > 31_000, "held " + held.messages());
+    assertTrue(held.messageCount() > 31_000, "held " + held.messageCount());
   }
 
   @Test
   void messagesThatWaitForTheGapStoreLeaveRoomToReadAhead() {
-    held.lane(0).readyKeys.set(100);
+    held.getOrCreateLane(0).readyQueueCount.set(100);
     fill(16, 100, 0);
-    int finished = held.messages();
+    int finished = held.messageCount();
 
-    held.list().forEach(held::awaitsSave);
+    held.listMessages().forEach(held::markAwaitingSave);
     fill(16, 100, 0);
 
-    assertTrue(held.messages() > finished + 750, "held " + held.messages());
+    assertTrue(held.messageCount() > finished + 750, "held " + held.messageCount());
   }
 
   @Test
   void aChangedLimitOfBytesAppliesToTheNextPoll() {
     arrives(0, 1_000);
-    assertTrue(rooms.left() > 0);
+    assertTrue(rooms.remainingCapacity() > 0);
 
     rooms.limitBytes(1_000);
 
-    assertEquals(0, rooms.update(1));
+    assertEquals(0, rooms.recomputeRooms(1));
     assertEquals(0, rooms.applyAsInt(0));
   }
 
@@ -244,7 +256,7 @@ class LaneRoomsTest {
     assertFalse(rooms.areAllPaused(2), "the other lane has not delivered yet");
 
     arrives(1, 100);
-    rooms.update(4);
+    rooms.recomputeRooms(4);
 
     assertFalse(rooms.areAllPaused(2));
   }

@@ -39,13 +39,13 @@ class ReadyKeysTest {
     assertEquals(4, one.waitingKeys());
     assertEquals(List.of("a", "x", "b", "y", "c", "d"), takeAll());
     assertEquals(0, one.waitingKeys());
-    assertFalse(ready.anyWaits());
+    assertFalse(ready.hasWaitingQueue());
   }
 
   @Test
   void aLaneThatOccupiesItsShareOfTheHandlersGetsOnlyWhatOthersLeave() {
-    one.begin();
-    one.begin();
+    one.tryBeginWork();
+    one.tryBeginWork();
     add(one, "a", "b");
     add(two, "x", "y", "z");
     assertEquals(List.of("x", "y", "z", "a", "b"), takeAll());
@@ -55,18 +55,18 @@ class ReadyKeysTest {
   void failingKeysTakeTurnsWithTheOthersAndLeaveThemAQuarterOfTheHandlers() {
     List<KeyQueue> failing =
         Stream.of("p", "q", "r", "s").map(key -> new KeyQueue(key, one)).toList();
-    failing.forEach(queue -> queue.callEnded(false));
+    failing.forEach(queue -> queue.onCallEnded(false));
     ready.add(failing);
     add(one, "a", "b");
     assertEquals(2, one.waitingKeys());
     assertEquals(List.of("a", "p", "b", "q", "r"), takeAll());
-    ready.ended(true);
+    ready.onQueueRunEnded(true);
     assertEquals(List.of("s"), takeAll());
   }
 
   private KeyQueue overtaken(String key) {
     KeyQueue queue = new KeyQueue(key, one);
-    queue.overtaken = true;
+    queue.frontWasOvertaken = true;
     return queue;
   }
 
@@ -78,7 +78,7 @@ class ReadyKeysTest {
 
   @Test
   void anOvertakenKeyGoesFirstInItsLaneButNotBeforeOtherLanes() {
-    one.begin();
+    one.tryBeginWork();
     add(two, "x", "y");
     add(one, "a", "b");
     ready.add(List.of(overtaken("hot")));
@@ -90,8 +90,8 @@ class ReadyKeysTest {
     add(one, "a");
     ready.add(List.of(overtaken("p")));
     assertEquals(List.of("a", "p"), takeAll(), "the lane has only one handler");
-    one.begin();
-    one.begin();
+    one.tryBeginWork();
+    one.tryBeginWork();
     add(one, "a");
     ready.add(List.of(overtaken("p"), overtaken("q")));
     assertEquals(List.of("p", "a", "q"), takeAll(), "it has three");
@@ -99,7 +99,7 @@ class ReadyKeysTest {
 
   @Test
   void anOvertakenKeyGoesFirstOnlyWhileOtherHealthyKeysGetTurns() {
-    one.begin();
+    one.tryBeginWork();
     add(one, "a", "b");
     ready.add(List.of(overtaken("slow")));
     ready.add(List.of(take("slow")));
@@ -109,7 +109,7 @@ class ReadyKeysTest {
     ready.add(List.of(take("slow")));
     take("slow");
     KeyQueue failing = overtaken("failing");
-    failing.callEnded(false);
+    failing.onCallEnded(false);
     ready.add(List.of(failing));
     take("failing");
     ready.add(List.of(slow));
@@ -119,7 +119,7 @@ class ReadyKeysTest {
   @Test
   void aKeyThatPausesOrBecomesIdleLetsAnotherOneCatchUp() {
     KeyScheduler scheduler = new KeyScheduler(1);
-    one.begin();
+    one.tryBeginWork();
     add(one, "a", "b", "c");
     ready.add(List.of(overtaken("pauses")));
     scheduler.pause(take("pauses"));
@@ -133,9 +133,9 @@ class ReadyKeysTest {
 
   @Test
   void aFailingKeyDoesNotGoFirst() {
-    one.begin();
+    one.tryBeginWork();
     KeyQueue failing = overtaken("failing");
-    failing.callEnded(false);
+    failing.onCallEnded(false);
     add(one, "a");
     ready.add(List.of(failing));
     assertEquals(List.of("a", "failing"), takeAll());
@@ -160,15 +160,15 @@ class ReadyKeysTest {
     add(one, "a", "b", "c", "d");
     assertEquals(List.of("a", "b"), takeAll());
     assertNull(ready.take(true));
-    ready.ended(false);
-    ready.leave();
+    ready.onQueueRunEnded(false);
+    ready.handOverToOtherThread();
     assertEquals(2, woken, "a thread that leaves wakes another");
     assertEquals(List.of("c"), takeAll());
   }
 
   private ReadyKeys ready(int concurrency, boolean countsCalls) {
     ReadyKeys keys = new ReadyKeys(concurrency, countsCalls);
-    keys.wakeBy(() -> woken++);
+    keys.setWakeAction(() -> woken++);
     return keys;
   }
 
@@ -180,12 +180,12 @@ class ReadyKeysTest {
     KeyQueue first = new KeyQueue("a", only);
     KeyQueue second = new KeyQueue("b", only);
     keys.add(List.of(first, second));
-    assertSame(first, keys.takeMore(only, false));
+    assertSame(first, keys.takeForSameCall(only, false));
     keys.putBack(first, only);
 
-    assertSame(first, keys.takeMore(only, false));
-    assertTrue(keys.anyWaits());
-    assertSame(second, keys.takeMore(only, false));
-    assertFalse(keys.anyWaits());
+    assertSame(first, keys.takeForSameCall(only, false));
+    assertTrue(keys.hasWaitingQueue());
+    assertSame(second, keys.takeForSameCall(only, false));
+    assertFalse(keys.hasWaitingQueue());
   }
 }

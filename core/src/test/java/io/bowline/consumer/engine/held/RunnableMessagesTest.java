@@ -16,22 +16,22 @@ class RunnableMessagesTest {
   private static final Instant NOW = Instant.EPOCH;
 
   private final HeldMessages held = new HeldMessages();
-  private final LaneMessages lane = held.lane(3);
+  private final LaneMessages lane = held.getOrCreateLane(3);
   private final RunnableMessages runnable = new RunnableMessages(2);
 
   /** One message for each letter, which is its key; "-" has none. */
   private List<InFlightMessage> arrive(String keys) {
-    lane.room = 1;
+    lane.roomForMessages = 1;
     List<InFlightMessage> messages =
         Stream.of(keys.split(""))
             .map(key -> Arrivals.of(lane, key.equals("-") ? null : key, 0))
             .toList();
-    messages.forEach(held::arrived);
+    messages.forEach(held::addArrived);
     return messages;
   }
 
   private boolean isStarved(Instant now) {
-    return runnable.starved(held.all(), now).equals(Set.of(3));
+    return runnable.findStarvedLanes(held.allLanes(), now).equals(Set.of(3));
   }
 
   @Test
@@ -41,7 +41,7 @@ class RunnableMessagesTest {
     messages.get(2).awaitsStore = true;
     messages.get(5).attempts.blockKey();
 
-    assertEquals(2, RunnableMessages.in(lane));
+    assertEquals(2, RunnableMessages.countInLane(lane));
   }
 
   @Test
@@ -59,7 +59,7 @@ class RunnableMessagesTest {
     arrive("aaab").get(0).attempts.blockKey();
     assertTrue(isStarved(NOW));
 
-    lane.room = 0;
+    lane.roomForMessages = 0;
     assertFalse(isStarved(NOW));
 
     arrive("c");
@@ -68,7 +68,7 @@ class RunnableMessagesTest {
 
   @Test
   void aLongCallBlocksItsKeyAsARetryDoes() {
-    arrive("aaa").get(0).step();
+    arrive("aaa").get(0).toggleRunning();
 
     assertFalse(isStarved(NOW));
     assertFalse(isStarved(NOW.plusSeconds(5)));

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class SchedulerModel {
   private static final int LANES = 3;
   private static final int KEYS = 3;
-  private static final int MOST_MESSAGES = 8;
+  private static final int MAX_MESSAGES = 8;
 
   private final Random random;
   private final String name;
@@ -82,7 +82,7 @@ final class SchedulerModel {
     }
     must(drained(), "everything is drained");
     List.copyOf(runnable).forEach(this::run); // each looks once more, and finds nothing
-    must(held.messages() == 0, "nothing is held");
+    must(held.messageCount() == 0, "nothing is held");
     must(runnable.isEmpty() && busy.isEmpty() && pauses.isEmpty(), "no queue is left over");
     for (String key : effects.keySet()) {
       boolean idle = scheduler.add(Arrivals.of(new LaneMessages(0), key, 0)).isPresent();
@@ -118,7 +118,7 @@ final class SchedulerModel {
   }
 
   private void poll() {
-    int room = MOST_MESSAGES - held.messages();
+    int room = MAX_MESSAGES - held.messageCount();
     for (int i = 0; i < room; i++) {
       Lane lane = lanes[random.nextInt(LANES)];
       if (lane.ours && lane.next < lane.log.size()) {
@@ -132,9 +132,9 @@ final class SchedulerModel {
 
   private void arrive(Sent sent) {
     note("arrives", sent);
-    InFlightMessage inFlight = Arrivals.of(held.lane(sent.lane), sent.key, sent.bytes);
+    InFlightMessage inFlight = Arrivals.of(held.getOrCreateLane(sent.lane), sent.key, sent.bytes);
     works.put(inFlight, sent);
-    held.arrived(inFlight);
+    held.addArrived(inFlight);
     scheduler.add(inFlight).ifPresent(this::toRun);
     for (Busy at : busy) {
       boolean fresh = at.queue.messages.stream().skip(1).allMatch(one -> one.lane.isOpen());
@@ -142,7 +142,7 @@ final class SchedulerModel {
     }
     for (Pause at : pauses) {
       must(
-          !at.queue.messages.contains(inFlight) || !at.queue.waitsForRevoked(),
+          !at.queue.messages.contains(inFlight) || !at.queue.isPausedOnRevokedMessage(),
           "no queue waits for revoked messages when a valid one is there");
     }
   }
@@ -160,8 +160,8 @@ final class SchedulerModel {
     if (inFlight == null) {
       return;
     }
-    if (!inFlight.lane.begin()) {
-      scheduler.done(queue);
+    if (!inFlight.lane.tryBeginWork()) {
+      scheduler.removeFront(queue);
       toRun(queue);
       return;
     }
@@ -193,19 +193,19 @@ final class SchedulerModel {
     if (sent.key != null) {
       effects.merge(sent.key, sent.number, Math::max);
     }
-    scheduler.done(at.queue);
+    scheduler.removeFront(at.queue);
     finished.add(at.inFlight);
-    at.inFlight.lane.end();
+    at.inFlight.lane.endWork();
     toRun(at.queue);
   }
 
   private void fail(Busy at) {
     busy.remove(at);
     note("fails", sent(at.inFlight));
-    at.inFlight.lane.end();
+    at.inFlight.lane.endWork();
     boolean seenInTime = random.nextBoolean(); // a lane may be closed just after that look
     if (seenInTime && !at.inFlight.lane.isOpen()) {
-      scheduler.done(at.queue);
+      scheduler.removeFront(at.queue);
       toRun(at.queue);
       return;
     }
@@ -233,10 +233,10 @@ final class SchedulerModel {
     for (int i = 0; i < most && !finished.isEmpty(); i++) {
       InFlightMessage inFlight = finished.remove();
       Sent sent = sent(inFlight);
-      if (lanes[sent.lane].ours && held.lane(sent.lane) == inFlight.lane) {
+      if (lanes[sent.lane].ours && held.getOrCreateLane(sent.lane) == inFlight.lane) {
         lanes[sent.lane].accepted.add(sent);
       }
-      held.settled(inFlight);
+      held.removeSettled(inFlight);
       works.remove(inFlight);
     }
   }
@@ -248,7 +248,7 @@ final class SchedulerModel {
     }
     int number = List.of(lanes).indexOf(lane);
     trace.append(inOrder ? "gives away " : "loses ").append(number).append('\n');
-    List<LaneMessages> leaving = held.remove(Set.of(number));
+    List<LaneMessages> leaving = held.removeLanes(Set.of(number));
     if (inOrder) {
       for (Busy at : List.copyOf(busy)) {
         if (leaving.contains(at.inFlight.lane) && random.nextBoolean()) {

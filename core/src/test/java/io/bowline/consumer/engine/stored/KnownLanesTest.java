@@ -48,7 +48,7 @@ class KnownLanesTest {
   }
 
   private KnownKeys known(int lane) {
-    return Objects.requireNonNull(lanes.of(member.held.lane(lane)));
+    return Objects.requireNonNull(lanes.keysOf(member.held.getOrCreateLane(lane)));
   }
 
   private List<String> keysOf(int lane) {
@@ -71,7 +71,7 @@ class KnownLanesTest {
     InFlightMessage later = member.arrive(1, "z2");
     assertFalse(lanes.recordArrivals(List.of(later), false, 4));
     assertTrue(known(1).isCompleteFor(later));
-    assertEquals(Long.MAX_VALUE, lanes.nextLoad());
+    assertEquals(Long.MAX_VALUE, lanes.nextLoadNanos());
   }
 
   @ParameterizedTest
@@ -84,7 +84,7 @@ class KnownLanesTest {
     assertFalse(known(0).isCompleteFor(message));
 
     member.repairStore();
-    Duration wait = Duration.ofNanos(lanes.nextLoad()).minus(HOUR);
+    Duration wait = Duration.ofNanos(lanes.nextLoadNanos()).minus(HOUR);
     assertTrue(wait.compareTo(Duration.ZERO) > 0 && wait.compareTo(MINUTE) < 0, wait::toString);
     member.pass(wait);
     lanes.loadMissingKeys();
@@ -111,7 +111,7 @@ class KnownLanesTest {
     lanes.loadMissingKeys();
     assertTrue(known(0).isCompleteFor(second));
     assertFalse(known(0).isCompleteFor(late.get(0)));
-    assertNotEquals(Long.MAX_VALUE, lanes.nextLoad());
+    assertNotEquals(Long.MAX_VALUE, lanes.nextLoadNanos());
 
     member.repairStore();
     lanes.loadMissingKeys();
@@ -140,14 +140,14 @@ class KnownLanesTest {
   void aRevokedLaneIsNotClaimedAndIsForgotten() {
     InFlightMessage revoked = arrive(0);
     InFlightMessage assigned = arrive(1);
-    member.held.remove(List.of(0));
+    member.held.removeLanes(List.of(0));
 
     lanes.loadMissingKeys();
     lanes.forgetRevoked();
 
     assertEquals(1, store.calls("claim"));
-    assertNull(lanes.of(revoked.lane));
-    assertNotNull(lanes.of(assigned.lane));
+    assertNull(lanes.keysOf(revoked.lane));
+    assertNotNull(lanes.keysOf(assigned.lane));
   }
 
   @Test
@@ -197,7 +197,7 @@ class KnownLanesTest {
             "entered",
             () -> {
               storeAllKeys(0);
-              known(1).inherited.recordFence(2);
+              known(1).inheritedKeys.recordFence(2);
             });
     lanes.loadMissingKeys();
     assertFalse(known(1).isCompleteFor(message));

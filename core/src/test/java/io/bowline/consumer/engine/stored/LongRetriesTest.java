@@ -54,21 +54,21 @@ class LongRetriesTest {
 
   private Front arrive(String text) {
     InFlightMessage message = member.arrive(1, text);
-    retries.arrived(List.of(message), false, 2);
+    retries.onMessagesArrived(List.of(message), false, 2);
     return new Front(member.steps.scheduler().add(message).orElseThrow(), message);
   }
 
   /** A message arrives, and may go to the handler. */
   private Front healthy(String text) {
     Front front = arrive(text);
-    Await.until("its lane is loaded", () -> !retries.wants(front.message));
+    Await.until("its lane is loaded", () -> !retries.shouldDivert(front.message));
     awaitIdle();
     return front;
   }
 
   private Front awaitReady() {
-    Await.until("a queue is ready", member.steps.ready()::anyWaits);
-    KeyQueue queue = Objects.requireNonNull(member.steps.ready().take(false));
+    Await.until("a queue is ready", member.steps.readyKeys()::hasWaitingQueue);
+    KeyQueue queue = Objects.requireNonNull(member.steps.readyKeys().take(false));
     return new Front(queue, Objects.requireNonNull(member.steps.scheduler().front(queue)));
   }
 
@@ -77,8 +77,8 @@ class LongRetriesTest {
     member.storeElsewhere(0, texts);
     start();
     Front front = awaitReady();
-    assertFalse(retries.wants(front.message));
-    assertTrue(front.message.begin());
+    assertFalse(retries.shouldDivert(front.message));
+    assertTrue(front.message.tryBeginWork());
     return front;
   }
 
@@ -98,13 +98,13 @@ class LongRetriesTest {
     Front other = healthy("z1");
     member.storeElsewhere(0, key + "1");
 
-    retries.passedFence(other.message.lane, 2);
-    Await.until("the keys are loaded again", () -> !retries.wants(other.message));
+    retries.onFencePassed(other.message.lane, 2);
+    Await.until("the keys are loaded again", () -> !retries.shouldDivert(other.message));
     awaitIdle();
 
     Front next = arrive(key + "2");
-    assertTrue(retries.wants(next.message));
-    retries.take(next.queue, next.message);
+    assertTrue(retries.shouldDivert(next.message));
+    retries.divert(next.queue, next.message);
     Await.until("it is stored", () -> !member.finished.isEmpty());
     assertEquals(List.of(key + "1", key + "2"), member.stored(key));
   }
@@ -114,13 +114,13 @@ class LongRetriesTest {
     start();
     Front following = healthy("a1");
     Front failed = healthy("b1");
-    member.held.remove(List.of(1));
+    member.held.removeLanes(List.of(1));
     long counts = member.store.calls("summary");
     member.pass(SECOND);
     Await.until("a round has begun", () -> member.store.calls("summary") > counts);
     awaitIdle();
 
-    retries.take(following.queue, following.message);
+    retries.divert(following.queue, following.message);
     retries.retryAfter(failed.queue, failed.message, HOUR, failure);
 
     assertEquals(List.of(following.queue, failed.queue), member.takeReady());
@@ -130,14 +130,14 @@ class LongRetriesTest {
   @Test
   void aStoredMessageSpendsEveryDelayInTheStoreUnlessItsClaimIsBusy() {
     Front front = running("a1");
-    assertEquals(List.of(front.message), retries.current());
-    assertFalse(retries.takes(front.message, HOUR, new ClaimBusy(SECOND)));
-    assertTrue(retries.takes(front.message, Duration.ZERO, failure));
+    assertEquals(List.of(front.message), retries.currentMessages());
+    assertFalse(retries.wouldStore(front.message, HOUR, new ClaimBusy(SECOND)));
+    assertTrue(retries.wouldStore(front.message, Duration.ZERO, failure));
 
     retries.retryAfter(front.queue, front.message, HOUR, failure);
 
     assertEquals(failure.toString(), awaitReleased("a").reason());
-    assertEquals(0, front.message.lane.running());
+    assertEquals(0, front.message.lane.runningCount());
   }
 
   @Test
@@ -146,14 +146,15 @@ class LongRetriesTest {
 
     retries.retryAfter(front.queue, front.message, HOUR, new OutOfTurn("a4 is missing"));
 
-    assertEquals(4, member.steps.scheduler().first(awaitReady().queue, 9, 1 << 20).size());
+    assertEquals(
+        4, member.steps.scheduler().peekFirstMessages(awaitReady().queue, 9, 1 << 20).size());
   }
 
   @Test
   void aStoredKeyIsParkedUntilItIsUnparked() {
     Front front = running("a1");
-    assertTrue(retries.parks(front.message));
-    assertFalse(retries.parks(member.arrive(0, "-1")));
+    assertTrue(retries.wouldPark(front.message));
+    assertFalse(retries.wouldPark(member.arrive(0, "-1")));
     assertFalse(retries.unpark("a"));
 
     retries.park(front.queue, front.message, HOUR, failure);
@@ -184,10 +185,10 @@ class LongRetriesTest {
     start();
     InFlightMessage message = awaitReady().message;
 
-    retries.suspend(true);
+    retries.setSuspended(true);
 
-    assertFalse(retries.wants(message));
-    assertFalse(message.begin());
+    assertFalse(retries.shouldDivert(message));
+    assertFalse(message.tryBeginWork());
   }
 
   @Test

@@ -76,7 +76,7 @@ final class SteppedMember implements AutoCloseable {
             new StoreState("test", settings, store.keys("orders", "billing"), clock),
             () -> new Limits(2, 3, 1 << 20),
             new ScriptedTransport(),
-            new Gate("test", null, null, null, clock::nanos, steps.threads()::after),
+            new Gate("test", null, null, null, clock::nanos, steps.threads()::runAfter),
             machine,
             clock,
             removed -> counted.add(removed.message.text()),
@@ -101,8 +101,11 @@ final class SteppedMember implements AutoCloseable {
     Written delivery = delivery(lane, text);
     InFlightMessage message =
         new InFlightMessage(
-            delivery, held.lane(lane), delivery.asReceived(), done -> finished.add(text));
-    held.arrived(message);
+            delivery,
+            held.getOrCreateLane(lane),
+            delivery.asReceived(),
+            done -> finished.add(text));
+    held.addArrived(message);
     return message;
   }
 
@@ -152,7 +155,9 @@ final class SteppedMember implements AutoCloseable {
 
   /** Takes the queues that were passed to the handlers since the last call. */
   List<KeyQueue> takeReady() {
-    return Stream.generate(() -> steps.ready().take(false)).takeWhile(Objects::nonNull).toList();
+    return Stream.generate(() -> steps.readyKeys().take(false))
+        .takeWhile(Objects::nonNull)
+        .toList();
   }
 
   /** A hook that fails every call of this method of the store. */

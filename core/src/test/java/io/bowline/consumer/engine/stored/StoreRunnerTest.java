@@ -49,7 +49,9 @@ class StoreRunnerTest {
     member.parts.state().countIfDue();
     runner.saveAndLease();
     return member.takeReady().stream()
-        .flatMap(queue -> member.steps.scheduler().first(queue, 100, Long.MAX_VALUE).stream())
+        .flatMap(
+            queue ->
+                member.steps.scheduler().peekFirstMessages(queue, 100, Long.MAX_VALUE).stream())
         .toList();
   }
 
@@ -66,7 +68,7 @@ class StoreRunnerTest {
   /** Does what a handler thread does before a call; returns whether the call may start. */
   private boolean start(InFlightMessage message) {
     runner.prepareCall(lease(message), message);
-    return message.begin();
+    return message.tryBeginWork();
   }
 
   private void handle(InFlightMessage message) {
@@ -112,8 +114,8 @@ class StoreRunnerTest {
 
   private void failDeadLetter(InFlightMessage message) {
     start(message);
-    message.attempts.deadLetterFailed();
-    message.end();
+    message.attempts.countFailedDeadLetter();
+    message.endWork();
   }
 
   @Test
@@ -126,8 +128,8 @@ class StoreRunnerTest {
 
     assertEquals(List.of("a2", "a3"), member.stored("a"));
     assertEquals(List.of("a1"), member.counted);
-    assertEquals(List.of("a2"), texts(runner.current()));
-    assertEquals(1, runner.running());
+    assertEquals(List.of("a2"), texts(runner.currentMessages()));
+    assertEquals(1, runner.runningCallCount());
     assertFalse(runner.isIdle());
   }
 
@@ -249,12 +251,12 @@ class StoreRunnerTest {
   void aSuspendedMemberReleasesItsKeysAndLeasesThemAgainLater() {
     InFlightMessage waiting = leased("a1").get(0);
 
-    runner.suspend(true);
+    runner.setSuspended(true);
     assertEquals(List.of(), roundAfter(SECOND));
     assertTrue(runner.isIdle());
     assertFalse(start(waiting));
 
-    runner.suspend(false);
+    runner.setSuspended(false);
     assertEquals(List.of("a1"), texts(roundAfter(SECOND)));
   }
 
@@ -396,7 +398,7 @@ class StoreRunnerTest {
     InFlightMessage skipped = roundAfter(SECOND).get(0);
     assertEquals("a1", skipped.message.text());
     assertTrue(lease(skipped).isSkipped(skipped));
-    assertEquals(1, skipped.attempts.callLimit());
+    assertEquals(1, skipped.attempts.batchSizeLimit());
   }
 
   @Test
@@ -417,7 +419,7 @@ class StoreRunnerTest {
 
     InFlightMessage message = round().get(0);
 
-    assertEquals(3, message.attempt().attempt());
+    assertEquals(3, message.atNextAttempt().attempt());
     assertFalse(message.source.isBroker());
   }
 

@@ -36,7 +36,7 @@ class StoreStateTest {
   }
 
   private void assertReported(String... texts) {
-    List<String> reasons = state.reasons(Duration.ofSeconds(30));
+    List<String> reasons = state.healthReasons(Duration.ofSeconds(30));
     assertEquals(texts.length, reasons.size(), reasons::toString);
     for (int i = 0; i < texts.length; i++) {
       assertTrue(reasons.get(i).contains(texts[i]), reasons::toString);
@@ -130,14 +130,14 @@ class StoreStateTest {
   void theStoreExplainsAStandstillOfALaneThatItKeepsUnloadedOrFull() {
     InFlightMessage message = member.arrive(0, "a1");
     member.lanes.recordArrivals(List.of(message), false, 1);
-    assertFalse(needed.explains(new Standstill(false, false, lane -> true)));
+    assertFalse(needed.canExplain(new Standstill(false, false, lane -> true)));
 
     message.awaitsStore = true;
-    assertTrue(needed.explains(new Standstill(false, false, lane -> false)));
-    assertFalse(needed.explains(new Standstill(true, false, lane -> false)));
+    assertTrue(needed.canExplain(new Standstill(false, false, lane -> false)));
+    assertFalse(needed.canExplain(new Standstill(true, false, lane -> false)));
 
     member.lanes.loadMissingKeys();
-    assertFalse(needed.explains(new Standstill(false, false, lane -> false)));
-    assertTrue(needed.explains(new Standstill(false, false, lane -> true)));
+    assertFalse(needed.canExplain(new Standstill(false, false, lane -> false)));
+    assertTrue(needed.canExplain(new Standstill(false, false, lane -> true)));
   }
 }

@@ -51,7 +51,7 @@ class StoreWriterTest {
     return new Arrived(
         member.steps.scheduler().add(messages).get(0),
         messages.get(0),
-        Objects.requireNonNull(member.lanes.of(messages.get(0).lane)));
+        Objects.requireNonNull(member.lanes.keysOf(messages.get(0).lane)));
   }
 
   private Arrived enter(Wait wait, Duration otherwise, String... texts) {
@@ -205,7 +205,7 @@ class StoreWriterTest {
 
     roundAfter(BACK_OFF);
 
-    Await.until("it is retried", member.steps.ready()::anyWaits);
+    Await.until("it is retried", member.steps.readyKeys()::hasWaitingQueue);
     assertReturned(key);
     assertEquals(List.of(), member.finished);
   }
@@ -262,7 +262,7 @@ class StoreWriterTest {
     member.lanes.loadMissingKeys();
     writer.returnUnstored(false);
 
-    member.held.remove(List.of(0));
+    member.held.removeLanes(List.of(0));
     writer.writeDueLanes();
     writer.returnUnstored(false);
 
@@ -274,13 +274,13 @@ class StoreWriterTest {
   void aRevocationWaitsForAClaimAndForAWrite() {
     LaneMessages lane = enter(LATER, HOUR, "a1").front.lane;
     Map<String, Integer> running = new HashMap<>();
-    store.before = (method, arguments) -> running.put(method, lane.running());
+    store.before = (method, arguments) -> running.put(method, lane.runningCount());
 
     round();
 
     assertEquals(1, running.get("claim"));
     assertEquals(1, running.get("append"));
-    assertEquals(0, lane.running());
+    assertEquals(0, lane.runningCount());
   }
 
   @Test

@@ -62,7 +62,7 @@ final class BatchedDeletesTest {
     deletes.startIfDue();
     confirm(7);
     assertEquals(List.of(41), deletions);
-    deletes.hurry();
+    deletes.deleteWithoutDelay();
     assertEquals(List.of(41, 7), deletions);
   }
 
@@ -70,7 +70,7 @@ final class BatchedDeletesTest {
   void afterAFailureEvenAnUrgentDeletionWaits() {
     failing = true;
     confirm(3);
-    deletes.hurry();
+    deletes.deleteWithoutDelay();
     assertEquals(List.of(1), deletions);
     now += INTERVAL;
     deletes.startIfDue();
@@ -84,11 +84,11 @@ final class BatchedDeletesTest {
     BatchedDeletes.Listener confirming =
         (held, failure) -> {
           confirm(2);
-          deletes.hurry();
+          deletes.deleteWithoutDelay();
         };
     deletes.add(
         new BatchedDeletes.Part(new LaneLease(0, "relay", 1), Map.of(++lastRow, "m"), confirming));
-    deletes.hurry();
+    deletes.deleteWithoutDelay();
     assertEquals(List.of(42, 2), deletions);
   }
 }

@@ -51,15 +51,16 @@ final class ConfirmedNumbersTest {
   @Test
   void theyAreRecordedAfterTheDeletionIfTheOutageEndsBeforeIt() {
     failingCalls = 1;
-    assertEquals(Set.of(LEASE), numbers.recordAndFinish(Map.of(LEASE, ROWS)));
+    assertEquals(Set.of(LEASE), numbers.recordAndDeleteRows(Map.of(LEASE, ROWS)));
     assertEquals(Map.of(7L, "m"), recorded);
   }
 
   @Test
   void theyWaitForTheNextDeletionIfThatFailsToo() {
     failingCalls = 2;
-    assertThrows(IllegalStateException.class, () -> numbers.recordAndFinish(Map.of(LEASE, ROWS)));
-    numbers.recordAndFinish(Map.of(LEASE, ROWS));
+    assertThrows(
+        IllegalStateException.class, () -> numbers.recordAndDeleteRows(Map.of(LEASE, ROWS)));
+    numbers.recordAndDeleteRows(Map.of(LEASE, ROWS));
     assertEquals(Map.of(7L, "m"), recorded);
   }
 }

@@ -50,7 +50,7 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
     }
 
     @Override
-    public List<Placement> all() {
+    public List<Placement> readAll() {
       return all;
     }
 
@@ -61,7 +61,7 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
     }
 
     public void set(Placement.State state) {
-      all = List.of(all.get(0).with(state, null));
+      all = List.of(all.get(0).withState(state, null));
     }
   }
 

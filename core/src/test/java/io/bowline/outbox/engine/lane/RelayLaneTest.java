@@ -223,7 +223,7 @@ final class RelayLaneTest {
 
     assertFalse(run.get(1).isWanted());
     assertTrue(
-        Objects.requireNonNull(run.get(1).place()).isCancelled(), "the producer sees it too");
+        Objects.requireNonNull(run.get(1).placeInRun()).isCancelled(), "the producer sees it too");
   }
 
   @Test
@@ -321,11 +321,11 @@ final class RelayLaneTest {
   }
 
   private void stall() {
-    relay.advance(Duration.ofNanos(Destination.STALLED_AFTER + 1));
+    relay.advance(Duration.ofNanos(Destination.STALLED_AFTER_NANOS + 1));
     relay.renew();
     assertEquals(
         1,
-        Objects.requireNonNull(relay.lane.request()).seek().read().known().size(),
+        Objects.requireNonNull(relay.lane.pendingRequest()).seek().read().known().size(),
         "the lane keeps only the first row of the key");
   }
 
@@ -395,7 +395,7 @@ final class RelayLaneTest {
     relay.advance(MOMENT);
     relay.run();
     relay.next("a1");
-    assertTrue(Objects.requireNonNull(relay.lane.request()).isSearch());
+    assertTrue(Objects.requireNonNull(relay.lane.pendingRequest()).isSearch());
     relay.read();
     relay.confirm(relay.next("b1"));
     relay.assertNothingIsSent();
@@ -410,7 +410,7 @@ final class RelayLaneTest {
     readPast();
     Sent passed = relay.next("b1");
     outbox.append("c1");
-    Request request = Objects.requireNonNull(relay.lane.request());
+    Request request = Objects.requireNonNull(relay.lane.pendingRequest());
     relay.advance(MOMENT);
     relay.confirm(passed);
     assertFalse(outbox.texts().contains("b1"));
@@ -474,7 +474,7 @@ final class RelayLaneTest {
   private void readOnlyTheFirstAndSearch(int rows) {
     relay.beginRead(rows).run();
     relay.run();
-    assertTrue(Objects.requireNonNull(relay.lane.request()).isSearch());
+    assertTrue(Objects.requireNonNull(relay.lane.pendingRequest()).isSearch());
   }
 
   /** Commits b1 when the lane has read past it to these rows, and then appends b2. */

@@ -160,7 +160,7 @@ public final class SteppedRelay implements AutoCloseable {
 
   /** Runs the tasks of the lane and the deletions, but passes no queued row to the producer. */
   public void runLane() {
-    lane.signalIfWaiting();
+    lane.scheduleTaskIfWaiting();
     deletes.startIfDue();
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
       task.run();
@@ -183,7 +183,8 @@ public final class SteppedRelay implements AutoCloseable {
 
   /** As {@link #beginRead()}, but returns at most so many rows. */
   Runnable beginRead(int most) {
-    return beginRead(Objects.requireNonNull(lane.request(), "the lane asks for no rows"), most);
+    return beginRead(
+        Objects.requireNonNull(lane.pendingRequest(), "the lane asks for no rows"), most);
   }
 
   Runnable beginRead(Request request, int most) {
@@ -204,7 +205,7 @@ public final class SteppedRelay implements AutoCloseable {
 
   /** Reads if the lane asks for rows, and runs what follows from that. */
   public void read() {
-    if (lane.request() != null) {
+    if (lane.pendingRequest() != null) {
       beginRead().run();
     }
     run();
@@ -213,7 +214,7 @@ public final class SteppedRelay implements AutoCloseable {
   /** A further lane, whose lease runs as long as that of the first. */
   public RelayLane leasedLane(int number) {
     RelayLane further = createLane(number);
-    further.grant(new LaneLease(number, "relay", 1));
+    further.grantLease(new LaneLease(number, "relay", 1));
     return further;
   }
 

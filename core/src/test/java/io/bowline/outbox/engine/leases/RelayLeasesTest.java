@@ -33,7 +33,7 @@ final class RelayLeasesTest {
   private final OneLaneOutbox outbox = relay.outbox;
 
   RelayLeasesTest() {
-    relay.hold.admit("orders");
+    relay.hold.admitTopic("orders");
     outbox.append("a1", "a2");
   }
 
@@ -46,7 +46,7 @@ final class RelayLeasesTest {
   /** A refused topic makes the next renewal ask for the move, instead of one in some seconds. */
   private void beginMoveAndNoticeIt() {
     outbox.placements.set(State.MOVING);
-    assertThrows(IllegalStateException.class, () -> relay.hold.admit("orders"));
+    assertThrows(IllegalStateException.class, () -> relay.hold.admitTopic("orders"));
     relay.renew();
   }
 
@@ -227,7 +227,7 @@ final class RelayLeasesTest {
     beginThirdRest();
     outbox.oldest = Duration.ZERO;
     assertTrue(renewUntil(true) <= SteppedRelay.LEASE.toSeconds() / 2);
-    assertEquals(Optional.empty(), relay.contact.trouble());
+    assertEquals(Optional.empty(), relay.contact.reasonToLeaveLanes());
   }
 
   @Test
@@ -308,7 +308,7 @@ final class RelayLeasesTest {
     assertEquals(0, registrations.get());
 
     outbox.placements.set(State.SETTLED);
-    assertFalse(relay.hold.holds(true));
+    assertFalse(relay.hold.mustWait(true));
     sendFirst();
   }
 
@@ -347,7 +347,7 @@ final class RelayLeasesTest {
     assertFalse(outbox.registered);
 
     outbox.placements.set(State.SETTLED);
-    assertFalse(relay.hold.holds(true));
+    assertFalse(relay.hold.mustWait(true));
     outbox.duringRenewal = () -> outbox.placements.set(State.MOVING);
     relay.renew();
     assertFalse(outbox.registered);

@@ -36,19 +36,19 @@ final class LaneReadsTest {
 
   private void read(List<OutboxRow> rows, long now) {
     assertTrue(hasRoom(false, now));
-    reads.accept(
-        Objects.requireNonNull(reads.next()), new Answer(rows, true, null, now), LEASE, now);
+    reads.acceptAnswer(
+        Objects.requireNonNull(reads.nextRequest()), new Answer(rows, true, null, now), LEASE, now);
   }
 
   private boolean hasRoom(boolean full, long now) {
-    reads.withdraw();
-    reads.request(LEASE, full, now);
-    return reads.isOpen();
+    reads.withdrawRequest();
+    reads.requestRows(LEASE, full, now);
+    return reads.hasOpenRequest();
   }
 
   private int rowsRequested() {
     assertTrue(hasRoom(false, 1));
-    return Objects.requireNonNull(reads.next()).seek().read().most();
+    return Objects.requireNonNull(reads.nextRequest()).seek().read().most();
   }
 
   @Test
@@ -67,7 +67,7 @@ final class LaneReadsTest {
     sent.forEach(row -> queue.takeRun(1));
     sent.forEach(row -> queue.recordConfirm(row.id()));
     assertFalse(hasRoom(false, 1));
-    queue.confirmed().endDeletion(queue.confirmed().beginDeletion(), true);
+    queue.confirmedRows().endDeletion(queue.confirmedRows().beginDeletion(), true);
     assertTrue(hasRoom(false, 1));
   }
 

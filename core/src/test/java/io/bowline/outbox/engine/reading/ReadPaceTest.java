@@ -57,10 +57,10 @@ final class ReadPaceTest {
 
   @Test
   void aSharedOutboxIsAskedOftenUntilItIsIdle() {
-    pace.setRelays(3);
+    pace.setRelayCount(3);
     assertEquals(80, pauseAfterEmptyReads(700));
     assertEquals(250, pauseAfterEmptyReads(100));
-    pace.setRelays(10);
+    pace.setRelayCount(10);
     assertEquals(1_000, pauseAfterEmptyReads(2));
     assertTrue(pace.isIdle(now));
     read(Outcome.FOUND, 0);

@@ -24,7 +24,7 @@ final class SkippedRowsTest {
   private void assertAt(long lowest, long highest) {
     long position = rows.position();
     assertTrue(position >= lowest && position <= highest, () -> "at " + position);
-    assertEquals(position * (position + 1) / 2, rows.sum());
+    assertEquals(position * (position + 1) / 2, rows.sumOfIds());
   }
 
   @Test

@@ -18,18 +18,18 @@ final class DestinationTest {
   private final Destination destination = TestDestinations.one();
 
   private void fails(String key, long now) {
-    assertTrue(destination.admit(key(key), now));
+    assertTrue(destination.tryAdmit(key(key), now));
     destination.recordFailure(key(key), "no right", now);
   }
 
   private void sends(int count) {
     for (int i = 0; i < count; i++) {
-      assertTrue(destination.admit(key("k" + i), 0));
+      assertTrue(destination.tryAdmit(key("k" + i), 0));
     }
   }
 
   private List<String> reasons(long now) {
-    return Stall.reasons(List.of(destination.stall()), MINUTE, now);
+    return Stall.healthProblems(List.of(destination.toStall()), MINUTE, now);
   }
 
   @Test
@@ -44,14 +44,15 @@ final class DestinationTest {
   void afterFailuresOfTwoKeysOneMessageProbesWithBackOffUntilAConfirm() {
     fails("a", 0);
     fails("b", 0);
-    assertFalse(destination.admit(key("c"), SECOND - 1));
+    assertFalse(destination.tryAdmit(key("c"), SECOND - 1));
     fails("c", SECOND);
-    assertFalse(destination.admit(key("d"), 3 * SECOND - 1));
-    assertTrue(destination.admit(key("d"), 3 * SECOND));
-    assertFalse(destination.admit(key("e"), 4 * SECOND));
+    assertFalse(destination.tryAdmit(key("d"), 3 * SECOND - 1));
+    assertTrue(destination.tryAdmit(key("d"), 3 * SECOND));
+    assertFalse(destination.tryAdmit(key("e"), 4 * SECOND));
     assertTrue(reasons(4 * SECOND).get(0).endsWith("no right"));
     destination.recordConfirm(4 * SECOND);
-    assertTrue(destination.admit(key("e"), 4 * SECOND) && destination.admit(key("f"), 4 * SECOND));
+    assertTrue(
+        destination.tryAdmit(key("e"), 4 * SECOND) && destination.tryAdmit(key("f"), 4 * SECOND));
   }
 
   @Test
@@ -84,29 +85,29 @@ final class DestinationTest {
 
   @Test
   void whileItIsPausedOnlyTheProbeIsStillSent() {
-    assertTrue(destination.admit(key("earlier"), 0));
+    assertTrue(destination.tryAdmit(key("earlier"), 0));
     pause();
-    assertTrue(destination.admit(key("probe"), SECOND));
-    assertTrue(destination.accepts(key("probe")));
-    assertFalse(destination.accepts(key("earlier")));
+    assertTrue(destination.tryAdmit(key("probe"), SECOND));
+    assertTrue(destination.canStillSend(key("probe")));
+    assertFalse(destination.canStillSend(key("earlier")));
   }
 
   @Test
   void aProbeThatSaysNothingIsFollowedByTheNextAtOnce() {
-    assertTrue(destination.admit(key("earlier"), 0));
+    assertTrue(destination.tryAdmit(key("earlier"), 0));
     pause();
-    assertTrue(destination.admit(key("probe"), SECOND));
-    destination.release(key("earlier"), SECOND);
-    assertFalse(destination.admit(key("next"), SECOND));
-    destination.release(key("probe"), SECOND);
-    assertTrue(destination.admit(key("next"), SECOND));
+    assertTrue(destination.tryAdmit(key("probe"), SECOND));
+    destination.releaseInFlight(key("earlier"), SECOND);
+    assertFalse(destination.tryAdmit(key("next"), SECOND));
+    destination.releaseInFlight(key("probe"), SECOND);
+    assertTrue(destination.tryAdmit(key("next"), SECOND));
   }
 
   @Test
   void aRetryOnRequestEndsTheBackOff() {
     pause();
     destination.retryNow(1);
-    assertTrue(destination.admit(key("probe"), 1));
+    assertTrue(destination.tryAdmit(key("probe"), 1));
   }
 
   @Test
@@ -114,19 +115,19 @@ final class DestinationTest {
     sends(3);
     destination.recordStored(10);
     destination.recordConfirm(0);
-    assertTrue(destination.admitAfter(10));
-    destination.release(key("k1"), 0);
+    assertTrue(destination.tryAdmitToRun(10));
+    destination.releaseInFlight(key("k1"), 0);
     destination.recordFailure(key("k2"), "no right", 0);
-    assertEquals(SECOND, destination.silence(SECOND));
+    assertEquals(SECOND, destination.nanosWithoutConfirm(SECOND));
     destination.recordConfirm(0);
-    assertEquals(0, destination.silence(SECOND));
+    assertEquals(0, destination.nanosWithoutConfirm(SECOND));
   }
 
   @Test
   void newMessagesDoNotHideThatItIsSilent() {
-    assertTrue(destination.admit(key("a"), SECOND));
-    assertTrue(destination.admit(key("b"), 5 * SECOND));
-    assertEquals(5 * SECOND, destination.silence(6 * SECOND));
+    assertTrue(destination.tryAdmit(key("a"), SECOND));
+    assertTrue(destination.tryAdmit(key("b"), 5 * SECOND));
+    assertEquals(5 * SECOND, destination.nanosWithoutConfirm(6 * SECOND));
   }
 
   @Test

@@ -50,7 +50,7 @@ final class DestinationsTest {
     Destination unknown = destinations.of(row);
     assertFalse(unknown.isLookedUp());
     assertTrue(unknown.pauseIfStalled(0));
-    assertEquals("missing", unknown.stall().cause());
+    assertEquals("missing", unknown.toStall().cause());
 
     lanes = 4;
     destinations.retryNow();
@@ -66,8 +66,8 @@ final class DestinationsTest {
     lanes = 4;
     lookUp();
     for (int grown : List.of(16, 64)) {
-      assertTrue(destinations.of(row).covers(lanes - 1));
-      assertFalse(destinations.of(row).covers(lanes));
+      assertTrue(destinations.of(row).isKnownLane(lanes - 1));
+      assertFalse(destinations.of(row).isKnownLane(lanes));
       lanes = grown;
       destinations.recountLanes("orders");
       assertEquals(Lanes.of("k", grown), destinations.of(row).lane());

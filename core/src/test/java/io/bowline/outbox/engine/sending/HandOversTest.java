@@ -44,7 +44,7 @@ final class HandOversTest {
     }
 
     @Override
-    public @Nullable RunPlace place() {
+    public @Nullable RunPlace placeInRun() {
       return null;
     }
 
@@ -65,7 +65,7 @@ final class HandOversTest {
     }
 
     @Override
-    public void giveBack() {
+    public void returnUnsent() {
       events.add(id + " given back");
     }
   }
@@ -114,7 +114,7 @@ final class HandOversTest {
     whileBlocked =
         () -> {
           wanted = false;
-          handOvers.withdraw();
+          handOvers.returnUnwanted();
         };
     handOver(4);
     assertEquals(

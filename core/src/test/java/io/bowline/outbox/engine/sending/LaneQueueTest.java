@@ -54,7 +54,7 @@ final class LaneQueueTest {
   }
 
   private void deleteConfirmed() {
-    queue.confirmed().endDeletion(queue.confirmed().beginDeletion(), true);
+    queue.confirmedRows().endDeletion(queue.confirmedRows().beginDeletion(), true);
   }
 
   @Test
@@ -63,13 +63,13 @@ final class LaneQueueTest {
     assertEquals(List.of(1L, 3L, 4L, 5L), sent(0));
     queue.recordConfirm(1);
     assertEquals(List.of(2L), sent(0));
-    assertEquals(Map.of(1L, "m1"), queue.confirmed().messageIds());
+    assertEquals(Map.of(1L, "m1"), queue.confirmedRows().messageIds());
     assertEquals(4, queue.size());
   }
 
   private static LaneQueue withRuns() {
     Destination proven = TestDestinations.one();
-    proven.admit(TestDestinations.key("earlier"), 0);
+    proven.tryAdmit(TestDestinations.key("earlier"), 0);
     proven.recordConfirm(0);
     proven.recordStored(100);
     return new LaneQueue(row -> proven);
@@ -94,9 +94,9 @@ final class LaneQueueTest {
     runs.dropWaiting();
     runs.recordFailure(3, 0);
     assertEquals(List.of(), runs.takeRun(100));
-    assertFalse(runs.takeDropped());
+    assertFalse(runs.getAndResetDropped());
     runs.recordConfirm(1);
-    assertTrue(runs.takeDropped());
+    assertTrue(runs.getAndResetDropped());
     assertEquals(Set.of(1L), runs.messageIds().keySet());
   }
 
@@ -119,7 +119,7 @@ final class LaneQueueTest {
     assertEquals(List.of(5L), sent(0));
     queue.add(List.of(row(3, "a"), row(5, "a"), row(6, "a"), row(7, "a")));
     for (long expected : List.of(3L, 6L, 7L)) {
-      queue.recordConfirm(queue.confirmed().count() == 0 ? 5 : lastSent);
+      queue.recordConfirm(queue.confirmedRows().count() == 0 ? 5 : lastSent);
       lastSent = sent(0).get(0);
       assertEquals(expected, lastSent);
     }
@@ -147,12 +147,12 @@ final class LaneQueueTest {
     queue.recordRefusal(1, "too large");
     queue.add(List.of(row(1, "a"), row(2, "a"), row(4, "a")));
     assertEquals(List.of(), sent(1_000));
-    LaneQueue.Refused refused = queue.refused().get(0);
+    LaneQueue.Refused refused = queue.refusedRows().get(0);
     assertEquals("too large", refused.reason());
     queue.removeParked(refused);
-    assertEquals(List.of(), queue.refused());
+    assertEquals(List.of(), queue.refusedRows());
     assertEquals(1, queue.size());
-    assertEquals(3, queue.bytes());
+    assertEquals(3, queue.unconfirmedBytes());
     queue.add(List.of(row(1, "a"), row(2, "a"))); // it was unparked
     assertEquals(List.of(1L), sent(0));
   }
@@ -163,10 +163,10 @@ final class LaneQueueTest {
     queue.add(rows);
     assertEquals(List.of(1L), sent(0));
     queue.recordConfirm(1);
-    Map<Long, String> deleting = queue.confirmed().beginDeletion();
-    assertFalse(queue.confirmed().hasWaiting());
-    queue.confirmed().endDeletion(deleting, false);
-    assertEquals(Map.of(1L, "m1"), queue.confirmed().beginDeletion());
+    Map<Long, String> deleting = queue.confirmedRows().beginDeletion();
+    assertFalse(queue.confirmedRows().hasWaiting());
+    queue.confirmedRows().endDeletion(deleting, false);
+    assertEquals(Map.of(1L, "m1"), queue.confirmedRows().beginDeletion());
     queue.add(rows);
     assertEquals(List.of(), sent(0));
   }
@@ -178,9 +178,9 @@ final class LaneQueueTest {
     queue.recordConfirm(3);
     queue.recordRefusal(4, "no");
     queue.dropWaiting();
-    assertEquals(List.of(), queue.refused());
+    assertEquals(List.of(), queue.refusedRows());
     assertEquals(1, queue.size());
-    assertEquals(3, queue.bytes());
+    assertEquals(3, queue.unconfirmedBytes());
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
     assertEquals(List.of(4L), sent(0));
     queue.recordConfirm(1);
@@ -207,7 +207,7 @@ final class LaneQueueTest {
   @Test
   void messagesInFlightAreBounded() {
     queue.add(LongStream.rangeClosed(1, 1_000).mapToObj(LaneQueueTest::unkeyed).toList());
-    assertEquals(LaneQueue.MAX_IN_FLIGHT, sent(0).size());
+    assertEquals(LaneQueue.MAX_KEYS_IN_FLIGHT, sent(0).size());
     assertEquals(List.of(), sent(0));
     queue.recordConfirm(7);
     assertEquals(1, sent(0).size());
@@ -222,7 +222,7 @@ final class LaneQueueTest {
     queue.recordFailure(1, 0);
     queue.recordRefusal(2, "it is not in flight");
     assertEquals(List.of(2L), sent(0));
-    assertEquals(1, queue.inFlight());
+    assertEquals(1, queue.keysInFlight());
   }
 
   /** Reads that repeat, answers of all kinds, lost lanes: whatever comes, keys stay in order. */
@@ -267,15 +267,15 @@ final class LaneQueueTest {
           case 1 -> queue.takeRun(now).forEach(this::send);
           case 2 -> answer(now);
           case 3 -> {
-            Map<Long, String> rows = queue.confirmed().beginDeletion();
+            Map<Long, String> rows = queue.confirmedRows().beginDeletion();
             rows.keySet().forEach(table::remove);
-            queue.confirmed().endDeletion(rows, true);
+            queue.confirmedRows().endDeletion(rows, true);
           }
           case 4 -> read();
           case 5 -> deliver();
           default -> {
             if (random.nextInt(10) == 0) {
-              requests.withdraw();
+              requests.withdrawRequest();
               queue.dropWaiting();
             }
           }
@@ -285,12 +285,12 @@ final class LaneQueueTest {
     }
 
     private void request() {
-      requests.outdate();
-      requests.request(lease, false, 0);
+      requests.markRequestOutdated();
+      requests.requestRows(lease, false, 0);
     }
 
     private void read() {
-      Request request = requests.next();
+      Request request = requests.nextRequest();
       if (request != null) {
         LaneRead read = request.seek().read();
         result =
@@ -305,7 +305,7 @@ final class LaneQueueTest {
 
     private void deliver() {
       if (answered != null) {
-        requests.accept(answered, new Request.Answer(result, false, null, 0), lease, 0);
+        requests.acceptAnswer(answered, new Request.Answer(result, false, null, 0), lease, 0);
       }
       answered = null;
     }
@@ -331,8 +331,8 @@ final class LaneQueueTest {
       } else {
         queue.recordFailure(id, now + random.nextInt(10));
       }
-      if (queue.takeDropped()) {
-        requests.withdraw();
+      if (queue.getAndResetDropped()) {
+        requests.withdrawRequest();
       }
     }
 
@@ -426,7 +426,7 @@ final class LaneQueueTest {
 
   private static Map<Long, RowGroup> evict(LaneQueue lane, RowGroup group) {
     Map<Long, RowGroup> evicted = new HashMap<>();
-    lane.evict(Set.of(group), (of, id) -> evicted.put(id, of));
+    lane.evictGroups(Set.of(group), (of, id) -> evicted.put(id, of));
     return evicted;
   }
 

@@ -47,7 +47,7 @@ final class RouteProbesTest {
           () -> active);
 
   private static String noRoute(String tag) {
-    return RouteProbes.reason(Message.to("shop").tag(tag));
+    return RouteProbes.noRouteReason(Message.to("shop").tag(tag));
   }
 
   private void park(String key, String reason) {

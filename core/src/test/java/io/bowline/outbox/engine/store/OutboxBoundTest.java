@@ -36,8 +36,8 @@ final class OutboxBoundTest {
   }
 
   private void append(OutboxBound bound, int messages) throws IOException {
-    if (!bound.admits(this::count, apart, messages)) {
-      throw new TooManyPending("trades", bound.most());
+    if (!bound.tryAdmit(this::count, apart, messages)) {
+      throw new TooManyPending("trades", bound.maxPending());
     }
     pending += messages;
   }
@@ -154,7 +154,7 @@ final class OutboxBoundTest {
     append(bound, 1);
     result.complete(pending);
     assertThrows(TooManyPending.class, () -> append(bound, 1));
-    assertEquals(OutboxBound.COUNTED_IN_APPEND, mostCounted);
+    assertEquals(OutboxBound.MAX_ROWS_COUNTED_IN_APPEND, mostCounted);
     pending = 400_000;
     now += SECOND;
     append(bound, 1); // an outdated result refuses nothing

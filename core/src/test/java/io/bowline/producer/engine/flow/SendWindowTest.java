@@ -57,7 +57,7 @@ class SendWindowTest {
     AtomicLong limit = new AtomicLong(16 << 20);
     SendWindow shared = new SendWindow(10_000, limit::get);
     limit.set(1 << 20);
-    while (shared.tryEnter(lane, 10_000).isIn()) {
+    while (shared.tryEnter(lane, 10_000).hasEntered()) {
       assertTrue(shared.bytes() <= 1 << 20, () -> shared.bytes() + " bytes");
     }
     limit.set(2 << 20);
@@ -71,9 +71,9 @@ class SendWindowTest {
     WindowShare healthy = WindowShare.ofFirstLane();
     assertEquals(Entry.ENTERED, shared.tryEnter(lane, 7 << 20));
     limit.set(1 << 20);
-    assertFalse(shared.tryEnter(lane, 1 << 20).isIn());
+    assertFalse(shared.tryEnter(lane, 1 << 20).hasEntered());
     for (int i = 0; i < 100; i++) {
-      assertFalse(shared.tryEnter(lane, 1_000).isIn());
+      assertFalse(shared.tryEnter(lane, 1_000).hasEntered());
       assertEquals(Entry.RESERVED, shared.tryEnter(healthy, 1_000));
       shared.leave(healthy, 1_000, true);
     }
@@ -138,12 +138,12 @@ class SendWindowTest {
 
   @Test
   void bothBoundsHoldAtTheirLargest() {
-    SendWindow wide = new SendWindow(Window.MOST_MESSAGES, () -> Window.MOST_BYTES);
+    SendWindow wide = new SendWindow(Window.MAX_MESSAGES, () -> Window.MAX_BYTES);
     int body = Integer.MAX_VALUE;
     long bodies = fill(wide, body);
-    assertEquals(Window.MOST_BYTES / body, bodies);
-    assertEquals(Window.MOST_MESSAGES - bodies, fill(wide, 0));
-    assertEquals(Window.MOST_MESSAGES, wide.messages());
+    assertEquals(Window.MAX_BYTES / body, bodies);
+    assertEquals(Window.MAX_MESSAGES - bodies, fill(wide, 0));
+    assertEquals(Window.MAX_MESSAGES, wide.messages());
     assertEquals(bodies * body, wide.bytes());
   }
 
@@ -158,7 +158,7 @@ class SendWindowTest {
 
   private static WindowShare[] topicOf(int lanes) {
     WindowShare first = WindowShare.ofFirstLane();
-    first.topicHas(lanes);
+    first.setTopicLaneCount(lanes);
     return IntStream.range(0, lanes).mapToObj(first::ofLane).toArray(WindowShare[]::new);
   }
 
@@ -168,7 +168,7 @@ class SendWindowTest {
     for (long before = -1; entered > before; ) {
       before = entered;
       for (WindowShare each : lanes) {
-        entered += window.tryEnter(each, size).isIn() ? 1 : 0;
+        entered += window.tryEnter(each, size).hasEntered() ? 1 : 0;
       }
     }
     return entered;
@@ -266,7 +266,7 @@ class SendWindowTest {
     for (int i = 0; i < times; i++) {
       try {
         Entry entry = narrow.enter(lane, i % 700, Await.limit());
-        if (entry.isIn()) {
+        if (entry.hasEntered()) {
           entered++;
           narrow.leave(lane, i % 700, entry == Entry.RESERVED);
         }

@@ -29,7 +29,7 @@ class AssignedNumbersTest {
 
   private LaneSend admitted(long drawn) {
     LaneSend send = numbered(drawn);
-    inFlight = stored.admit(send);
+    inFlight = stored.startOrEnqueue(send);
     return send;
   }
 
@@ -96,7 +96,7 @@ class AssignedNumbersTest {
   private LaneSend numbered(long drawn) {
     LaneSend send =
         new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-    send.number = drawn;
+    send.keySequence = drawn;
     return send;
   }
 
@@ -109,7 +109,7 @@ class AssignedNumbersTest {
       assertFalse(queues.getOrCreate(other).isNumberTooLow(numbered(1)), other);
     }
     for (int i = 0; i < 5; i++) {
-      queues.forgetSome();
+      queues.evictSomeIdleKeys();
     }
     assertEquals(new KeyNumber(71, 0, true), queues.getOrCreate("a").continueAt(71));
   }
@@ -118,7 +118,7 @@ class AssignedNumbersTest {
   void theNumberOfAFailedRowOfARunComesAgainAndNoEarlierOne() {
     confirmed(1);
     LaneSend failed = admitted(2);
-    failed.place = RunPlace.ofRun(2).get(0);
+    failed.placeInRun = RunPlace.ofRun(2).get(0);
     stored.assignNumber(failed);
     stored.recordResult();
     stored.releaseNumber(failed, Outcome.REJECTED);

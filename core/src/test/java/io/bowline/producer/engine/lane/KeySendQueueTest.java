@@ -34,7 +34,7 @@ class KeySendQueueTest {
   private LaneSend send(KeySendQueue queue) {
     LaneSend send =
         new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-    inFlight = queue.admit(send);
+    inFlight = queue.startOrEnqueue(send);
     return send;
   }
 
@@ -48,7 +48,7 @@ class KeySendQueueTest {
     assertNull(pipelined.takeNext());
     for (LaneSend send : sends) {
       send.keyNumber = pipelined.nextNumber();
-      send.number = send.keyNumber.sequence();
+      send.keySequence = send.keyNumber.sequence();
     }
     return sends;
   }
@@ -66,7 +66,7 @@ class KeySendQueueTest {
     void aNumberTakenBackIsUsedAgain() {
       confirmed();
       assertEquals(2, queue.nextNumber().sequence());
-      queue.takeBack(2);
+      queue.takeBackNumber(2);
       assertEquals(new KeyNumber(2, 0, false), confirmed());
     }
 
@@ -78,7 +78,7 @@ class KeySendQueueTest {
       assertEquals(new KeyNumber(3, 1, false), queue.nextNumber());
       queue.voidNumber(3);
       assertEquals(new KeyNumber(4, 2, false), queue.nextNumber());
-      queue.takeBack(4);
+      queue.takeBackNumber(4);
       assertEquals(new KeyNumber(4, 2, false), confirmed());
       assertEquals(new KeyNumber(5, 0, false), confirmed());
     }
@@ -86,7 +86,7 @@ class KeySendQueueTest {
     @Test
     void theFirstStaysMarkedUntilOneIsConfirmed() {
       assertEquals(1, queue.nextNumber().sequence());
-      queue.takeBack(1);
+      queue.takeBackNumber(1);
       assertEquals(new KeyNumber(1, 0, true), queue.nextNumber());
       queue.voidNumber(1);
       assertEquals(new KeyNumber(2, 1, true), confirmed());
@@ -96,7 +96,7 @@ class KeySendQueueTest {
     @Test
     void aNumberInTheMidstIsVoidedNotTakenBack() {
       List<LaneSend> three = inFlight(3);
-      pipelined.takeBack(three.get(1).number);
+      pipelined.takeBackNumber(three.get(1).keySequence);
       assertEquals(new KeyNumber(5, 1, 3, false), pipelined.nextNumber());
     }
 
@@ -128,8 +128,8 @@ class KeySendQueueTest {
 
     @Test
     void rangesAreBounded() {
-      inFlight(3 * KeySendQueue.MAX_VOIDED);
-      for (int i = 0; i <= KeySendQueue.MAX_VOIDED; i++) {
+      inFlight(3 * KeySendQueue.MAX_VOIDED_RANGES);
+      for (int i = 0; i <= KeySendQueue.MAX_VOIDED_RANGES; i++) {
         pipelined.voidNumber(2 + 2L * i);
       }
       assertEquals(4, pipelined.nextNumber().firstVoided(), "the oldest is forgotten");
@@ -234,14 +234,14 @@ class KeySendQueueTest {
     private LaneSend numbered(long number, boolean again) {
       LaneSend send =
           new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-      send.number = number;
-      send.again = again;
+      send.keySequence = number;
+      send.isResend = again;
       return send;
     }
 
     private KeyNumber sent(LaneSend send) {
       assertFalse(drawn.isNumberTooLow(send));
-      assertTrue(drawn.admit(send));
+      assertTrue(drawn.startOrEnqueue(send));
       drawn.assignNumber(send);
       drawn.recordResult();
       drawn.recordConfirm(requireNonNull(send.keyNumber));
@@ -262,12 +262,12 @@ class KeySendQueueTest {
     void areNotVoidedIfTheyAreGivenUp() {
       sent(numbered(7, false));
       LaneSend lower = numbered(3, true);
-      assertTrue(drawn.admit(lower));
+      assertTrue(drawn.startOrEnqueue(lower));
       drawn.assignNumber(lower);
       drawn.recordResult();
       drawn.releaseNumber(lower, Outcome.REJECTED);
       LaneSend never = numbered(4, true);
-      assertTrue(drawn.admit(never));
+      assertTrue(drawn.startOrEnqueue(never));
       drawn.discardUnsent(never);
       assertEquals(0, sent(numbered(8, false)).voided());
     }

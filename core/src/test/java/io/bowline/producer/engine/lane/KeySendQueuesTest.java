@@ -23,7 +23,7 @@ class KeySendQueuesTest {
 
   private KeySendQueues lane() {
     KeySendQueues lane = new KeySendQueues(memory, new KeyOptions(1, false));
-    memory.addLane(lane::forgetSome);
+    memory.addLane(lane::evictSomeIdleKeys);
     return lane;
   }
 
@@ -73,8 +73,8 @@ class KeySendQueuesTest {
 
   /** The first check gives a key that was used a second chance. */
   private void forgetTheOnlyKey() {
-    queues.forgetSome();
-    queues.forgetSome();
+    queues.evictSomeIdleKeys();
+    queues.evictSomeIdleKeys();
   }
 
   @Test
@@ -96,7 +96,8 @@ class KeySendQueuesTest {
   void aBusyKeyIsNotForgotten() {
     KeySendQueue busy = queues.getOrCreate("a");
     assertTrue(
-        busy.admit(new LaneSend(Message.to("t"), "id", new SendAttempts(Retry.forever(), 0), 0)));
+        busy.startOrEnqueue(
+            new LaneSend(Message.to("t"), "id", new SendAttempts(Retry.forever(), 0), 0)));
     for (int i = 0; i < 10; i++) {
       confirmed("other-" + i);
     }
@@ -110,9 +111,9 @@ class KeySendQueuesTest {
     long last = binary.nextNumber().sequence();
     List<KeySendQueues> lanes = List.of(queues, lane());
     KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());
-    queues.moveOut(0, moving);
+    queues.moveOutKeysOfOtherLanes(0, moving);
     for (int lane = 0; lane < lanes.size(); lane++) {
-      lanes.get(lane).moveIn(lane, moving);
+      lanes.get(lane).moveInOwnKeys(lane, moving);
       assertEquals(last + 1, lanes.get(lane).getOrCreate("0xff").nextNumber().sequence());
     }
   }
@@ -126,9 +127,9 @@ class KeySendQueuesTest {
 
     long before = memory.bytes();
     KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());
-    lanes.get(0).moveOut(0, moving);
-    lanes.get(0).moveIn(0, moving);
-    lanes.get(1).moveIn(1, moving);
+    lanes.get(0).moveOutKeysOfOtherLanes(0, moving);
+    lanes.get(0).moveInOwnKeys(0, moving);
+    lanes.get(1).moveInOwnKeys(1, moving);
 
     assertEquals(before, memory.bytes());
     assertEquals(2, keys.stream().map(key -> Lanes.of(key, 2)).distinct().count());
@@ -144,9 +145,9 @@ class KeySendQueuesTest {
     confirmed("a");
     int lane = Lanes.of("a", 2);
     KeySendQueues.Moving moving = new KeySendQueues.Moving(2);
-    queues.moveOut(lane, moving);
+    queues.moveOutKeysOfOtherLanes(lane, moving);
     forgetTheOnlyKey();
-    queues.moveIn(lane, moving);
+    queues.moveInOwnKeys(lane, moving);
     assertEquals(new KeyNumber(3, 0, true), confirmed("a"));
   }
 
@@ -162,8 +163,8 @@ class KeySendQueuesTest {
     removed.getOrCreate("b").nextNumber();
 
     KeySendQueues.Moving moving = new KeySendQueues.Moving(1);
-    removed.moveOut(1, moving);
-    queues.moveIn(0, moving);
+    removed.moveOutKeysOfOtherLanes(1, moving);
+    queues.moveInOwnKeys(0, moving);
 
     assertEquals(3, queues.getOrCreate("a").nextNumber().sequence());
     assertEquals(3, queues.getOrCreate("b").nextNumber().sequence());

@@ -95,9 +95,9 @@ class KeySequencePropertiesTest {
   private LaneSend admitted(KeySendQueue queue) {
     LaneSend send =
         new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-    send.number = drawn;
+    send.keySequence = drawn;
     assertFalse(queue.isNumberTooLow(send));
-    assertTrue(queue.admit(send));
+    assertTrue(queue.startOrEnqueue(send));
     return send;
   }
 

@@ -171,7 +171,7 @@ class LaneChainTest {
   @Test
   void withMoreVoidsThanAreRememberedTheChainBeginsAnew() {
     confirmOne();
-    List<LaneSend> sends = begun(2 * LaneChain.MAX_VOIDED + 2);
+    List<LaneSend> sends = begun(2 * LaneChain.MAX_VOIDED_RANGES + 2);
     for (int i = 0; i < sends.size(); i += 2) {
       chain.releaseNumber(sends.get(i), Outcome.UNKNOWN);
     }
@@ -209,9 +209,9 @@ class LaneChainTest {
     List<LaneSend> three = begun(3);
     assertFalse(chain.tryConfirmInOrder(three.get(1)));
     assertTrue(chain.tryConfirmInOrder(three.get(0)));
-    assertTrue(chain.isBehind());
+    assertTrue(chain.hasUnappliedConfirms());
     settle();
-    assertFalse(chain.isBehind());
+    assertFalse(chain.hasUnappliedConfirms());
     assertEquals(reported(4, 2, 0), number(begun()));
     assertFalse(chain.tryConfirmInOrder(three.get(0)), "once");
     assertTrue(chain.tryConfirmInOrder(three.get(1)));
@@ -231,9 +231,9 @@ class LaneChainTest {
     confirmOne();
     LaneSend confirmed = begun();
     assertTrue(chain.tryConfirmInOrder(confirmed));
-    assertFalse(chain.isOver(confirmed));
+    assertFalse(chain.isConfirmApplied(confirmed));
     settle();
-    assertTrue(chain.isOver(confirmed));
+    assertTrue(chain.isConfirmApplied(confirmed));
   }
 
   private final class Model {

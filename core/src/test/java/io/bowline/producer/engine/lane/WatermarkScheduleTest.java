@@ -35,12 +35,12 @@ class WatermarkScheduleTest {
   void anIdleLaneIsMarkedRarely() {
     assertTrue(begins(2));
     confirmed(2);
-    now += WatermarkSchedule.IDLE_INTERVALS * PACE.interval() - 1;
+    now += WatermarkSchedule.IDLE_INTERVALS * PACE.intervalNanos() - 1;
     assertFalse(begins(2));
     now++;
     assertTrue(begins(2));
-    assertEquals(30, PACE.withinMillis());
-    assertEquals(1, new Pace(10, 10).withinMillis());
+    assertEquals(30, PACE.maxIntervalMillis());
+    assertEquals(1, new Pace(10, 10).maxIntervalMillis());
   }
 
   @Test
@@ -56,7 +56,7 @@ class WatermarkScheduleTest {
     assertTrue(begins(1));
     marks.recordFailure();
     assertTrue(begins(1));
-    now += PACE.overdue() - 1;
+    now += PACE.overdueAfterNanos() - 1;
     assertFalse(begins(1));
     now++;
     assertTrue(begins(1));

@@ -29,12 +29,12 @@ final class SendMetersTest {
 
   @Test
   void eachOutcomeIsCountedWithItsTime() {
-    TopicMeters orders = meters.topic("orders");
+    TopicMeters orders = meters.metersOfTopic("orders");
     Map.of(Outcome.CONFIRMED, 3, Outcome.REJECTED, 2, Outcome.UNKNOWN, 1)
         .forEach(
             (outcome, times) -> {
               for (int i = 0; i < times; i++) {
-                orders.ended(outcome, 1_000_000);
+                orders.recordSend(outcome, 1_000_000);
               }
             });
     assertEquals(3, sends("orders", "confirmed").count());
@@ -45,10 +45,10 @@ final class SendMetersTest {
 
   @Test
   void retriesAndReorderingsAreCountedByTopic() {
-    meters.topic("orders").retried();
-    meters.topic("orders").retried();
-    meters.topic("orders").reordered();
-    meters.topic("bills").retried();
+    meters.metersOfTopic("orders").countRetry();
+    meters.metersOfTopic("orders").countRetry();
+    meters.metersOfTopic("orders").countReordering();
+    meters.metersOfTopic("bills").countRetry();
     assertEquals(2, count("bowline.producer.retries", "orders"));
     assertEquals(1, count("bowline.producer.retries", "bills"));
     assertEquals(1, count("bowline.producer.reordered", "orders"));
@@ -61,7 +61,7 @@ final class SendMetersTest {
 
   @Test
   void waitsForRoomAreTimed() {
-    meters.waited(2_000_000);
+    meters.recordWindowWait(2_000_000);
     Timer waits = registry.get("bowline.producer.window.wait").tag("source", "shop").timer();
     assertEquals(1, waits.count());
     assertEquals(2, waits.totalTime(TimeUnit.MILLISECONDS), 0.001);
@@ -70,8 +70,8 @@ final class SendMetersTest {
   @Test
   void gaugesShowSendsInFlightAndTheirLimits() {
     AtomicInteger messages = new AtomicInteger(2);
-    meters.inFlight(messages::get, () -> 300);
-    meters.window(10, () -> 1_000);
+    meters.registerInFlightGauges(messages::get, () -> 300);
+    meters.registerWindowGauges(10, () -> 1_000);
     messages.set(7);
     assertEquals(7, gauge("bowline.producer.inflight.messages"));
     assertEquals(300, gauge("bowline.producer.inflight.bytes"));
@@ -86,21 +86,21 @@ final class SendMetersTest {
   @Test
   void topicsAreBounded() {
     for (int i = 0; i < SendMeters.MAX_TOPICS + 5; i++) {
-      meters.topic("topic " + i).retried();
+      meters.metersOfTopic("topic " + i).countRetry();
     }
     assertEquals(
         SendMeters.MAX_TOPICS + 1, registry.find("bowline.producer.retries").counters().size());
-    assertEquals(5, count("bowline.producer.retries", SendMeters.OTHER));
-    assertSame(meters.topic("topic 3"), meters.topic("topic 3"));
+    assertEquals(5, count("bowline.producer.retries", SendMeters.OTHER_TOPICS_TAG));
+    assertSame(meters.metersOfTopic("topic 3"), meters.metersOfTopic("topic 3"));
   }
 
   @Test
   void producersOfOneSourceAddUp() {
     SendMeters other = new SendMeters(telemetry, "shop");
-    meters.inFlight(() -> 2, () -> 20);
-    other.inFlight(() -> 3, () -> 30);
-    meters.topic("orders").ended(Outcome.CONFIRMED, 1);
-    other.topic("orders").ended(Outcome.CONFIRMED, 1);
+    meters.registerInFlightGauges(() -> 2, () -> 20);
+    other.registerInFlightGauges(() -> 3, () -> 30);
+    meters.metersOfTopic("orders").recordSend(Outcome.CONFIRMED, 1);
+    other.metersOfTopic("orders").recordSend(Outcome.CONFIRMED, 1);
     assertEquals(5, gauge("bowline.producer.inflight.messages"));
     assertEquals(2, sends("orders", "confirmed").count());
     other.close();
@@ -110,26 +110,26 @@ final class SendMetersTest {
 
   @Test
   void closingLeavesNothingBehind() {
-    meters.inFlight(() -> 2, () -> 20);
-    meters.window(10, () -> 1_000);
-    meters.topic("orders").retried();
+    meters.registerInFlightGauges(() -> 2, () -> 20);
+    meters.registerWindowGauges(10, () -> 1_000);
+    meters.metersOfTopic("orders").countRetry();
     meters.close();
     assertTrue(registry.getMeters().isEmpty());
-    meters.topic("bills").retried();
+    meters.metersOfTopic("bills").countRetry();
     assertTrue(registry.getMeters().isEmpty());
   }
 
   @Test
   void withoutARegistryNothingIsKept() {
     SendMeters none = new SendMeters(Telemetry.NONE, "shop");
-    assertFalse(none.on());
-    none.inFlight(() -> 1, () -> 1);
-    none.window(1, () -> 1);
-    none.waited(1);
-    assertSame(TopicMeters.NONE, none.topic("orders"));
-    none.topic("orders").ended(Outcome.CONFIRMED, 1);
-    none.topic("orders").retried();
-    none.topic("orders").reordered();
+    assertFalse(none.isEnabled());
+    none.registerInFlightGauges(() -> 1, () -> 1);
+    none.registerWindowGauges(1, () -> 1);
+    none.recordWindowWait(1);
+    assertSame(TopicMeters.NONE, none.metersOfTopic("orders"));
+    none.metersOfTopic("orders").recordSend(Outcome.CONFIRMED, 1);
+    none.metersOfTopic("orders").countRetry();
+    none.metersOfTopic("orders").countReordering();
     none.close();
   }
 }

@@ -32,7 +32,7 @@ final class SendObservationsTest {
   private final Message order = Message.to("orders").id("id-1").key("user-7").text("100");
 
   private SendObservation begin(Message message) {
-    return Objects.requireNonNull(observations.begin(message));
+    return Objects.requireNonNull(observations.beginObservation(message));
   }
 
   private static SendException failure(Outcome outcome) {
@@ -54,7 +54,7 @@ final class SendObservationsTest {
 
   @Test
   void aConfirmedSendReportsWhereItWent() {
-    begin(order).confirmed(new Receipt("id-1", "orders", 3, "42"));
+    begin(order).onConfirmed(new Receipt("id-1", "orders", 3, "42"));
     Observation.Context reported = observed.ended.get(0);
     assertEquals("bowline.send", reported.getName());
     assertEquals("send orders", reported.getContextualName());
@@ -76,7 +76,7 @@ final class SendObservationsTest {
   @Test
   void aFailureIsTheObservationsError() {
     SendException failure = failure(Outcome.UNKNOWN);
-    begin(order).failed(failure);
+    begin(order).onFailed(failure);
     assertSame(failure, observed.ended.get(0).getError());
     assertEquals("unknown", Observed.reported(observed.ended.get(0)).get("bowline.outcome"));
   }
@@ -84,8 +84,8 @@ final class SendObservationsTest {
   @Test
   void aRetryIsAnEvent() {
     SendObservation send = begin(order);
-    send.retried();
-    send.failed(failure(Outcome.REJECTED));
+    send.onRetry();
+    send.onFailed(failure(Outcome.REJECTED));
     assertEquals(List.of("bowline.retry"), observed.events);
     assertEquals("rejected", Observed.reported(observed.ended.get(0)).get("bowline.outcome"));
   }
@@ -93,7 +93,7 @@ final class SendObservationsTest {
   @Test
   void aSendIsAChildOfTheCallersObservation() {
     Observation caller = Observation.start("caller", observed.registry);
-    caller.scoped(() -> begin(order).confirmed(new Receipt("id-1", "orders", 3, "42")));
+    caller.scoped(() -> begin(order).onConfirmed(new Receipt("id-1", "orders", 3, "42")));
     assertSame(
         caller.getContext(),
         Objects.requireNonNull(observed.ended.get(0).getParentObservation()).getContextView());
@@ -102,7 +102,7 @@ final class SendObservationsTest {
   @Test
   void aUsersConventionTakesThePlaceOfOurs() {
     observed.registry.observationConfig().observationConvention(new OnlyTheTopic());
-    begin(order).confirmed(new Receipt("id-1", "orders", 3, "42"));
+    begin(order).onConfirmed(new Receipt("id-1", "orders", 3, "42"));
     assertEquals("mine", observed.ended.get(0).getName());
     assertEquals(Map.of("topic", "orders"), Observed.reported(observed.ended.get(0)));
   }
@@ -128,9 +128,9 @@ final class SendObservationsTest {
   void aBrokenHandlerCostsNoSend() {
     SendObservation before = begin(order);
     observed.breakDown();
-    assertNull(observations.begin(order));
-    before.retried();
-    before.confirmed(new Receipt("id-1", "orders", 3, "42"));
+    assertNull(observations.beginObservation(order));
+    before.onRetry();
+    before.onConfirmed(new Receipt("id-1", "orders", 3, "42"));
   }
 
   @Test
@@ -155,8 +155,8 @@ final class SendObservationsTest {
   @Test
   void withoutARegistryNothingIsObserved() {
     SendObservations none = new SendObservations(Telemetry.NONE, SHOP);
-    assertFalse(none.isWatched());
-    assertNull(none.begin(order));
+    assertFalse(none.hasRealObservations());
+    assertNull(none.beginObservation(order));
     Telemetry noop = Telemetry.NONE.observations(ObservationRegistry.NOOP);
     assertTrue(noop.observations().isEmpty());
   }

@@ -61,11 +61,11 @@ final class SendTimersTest {
     for (String topic : List.of("orders", "orders", "invoices")) {
       SendObservation send = toTopic.apply(topic);
       clock.add(Duration.ofMillis(7));
-      send.retried();
-      send.confirmed(RECEIPT);
+      send.onRetry();
+      send.onConfirmed(RECEIPT);
     }
     for (Outcome outcome : List.of(Outcome.REJECTED, Outcome.UNKNOWN)) {
-      toTopic.apply("refunds").failed(new SendException(outcome, "id-1", 1, "failed", null));
+      toTopic.apply("refunds").onFailed(new SendException(outcome, "id-1", 1, "failed", null));
     }
     SendObservation unused = toTopic.apply("orders");
     clock.add(Duration.ofMillis(3));
@@ -77,14 +77,14 @@ final class SendTimersTest {
     IgnoredMeters[] ignored = timesActive ? new IgnoredMeters[0] : IgnoredMeters.values();
     SimpleMeterRegistry expected = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
     SendObservations real = sends(metering(expected, ignored));
-    send(topic -> Objects.requireNonNull(real.begin(Message.to(topic).id("id-1"))));
+    send(topic -> Objects.requireNonNull(real.beginObservation(Message.to(topic).id("id-1"))));
     String recorded = expected.getMetersAsString();
 
     SimpleMeterRegistry actual = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
     SendObservations timed = sends(metering(actual, ignored));
     send(topic -> Objects.requireNonNull(timed.beginTimed(Message.to(topic))));
 
-    assertFalse(timed.isWatched());
+    assertFalse(timed.hasRealObservations());
     assertEquals(timesActive ? 9 : 6, actual.getMeters().size());
     assertEquals(recorded, actual.getMetersAsString());
   }
@@ -101,10 +101,10 @@ final class SendTimersTest {
     for (Consumer<ObservationConfig> addition : additions) {
       ObservationRegistry registry = metering(new SimpleMeterRegistry());
       SendObservations earlier = sends(registry);
-      assertFalse(earlier.isWatched());
+      assertFalse(earlier.hasRealObservations());
       addition.accept(registry.observationConfig());
-      assertTrue(earlier.isWatched());
-      assertTrue(sends(registry).isWatched());
+      assertTrue(earlier.hasRealObservations());
+      assertTrue(sends(registry).hasRealObservations());
     }
   }
 
@@ -112,9 +112,9 @@ final class SendTimersTest {
   void metersThatWereRemovedAreRegisteredAgain() {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     SendObservations timed = sends(metering(meters));
-    Objects.requireNonNull(timed.beginTimed(Message.to("orders"))).confirmed(RECEIPT);
+    Objects.requireNonNull(timed.beginTimed(Message.to("orders"))).onConfirmed(RECEIPT);
     meters.clear();
-    Objects.requireNonNull(timed.beginTimed(Message.to("orders"))).confirmed(RECEIPT);
+    Objects.requireNonNull(timed.beginTimed(Message.to("orders"))).onConfirmed(RECEIPT);
     assertEquals(1, meters.get("bowline.send").timer().count());
     assertEquals(0, meters.get("bowline.send.active").longTaskTimer().activeTasks());
   }
@@ -125,7 +125,7 @@ final class SendTimersTest {
     registry
         .observationConfig()
         .observationHandler(new DefaultMeterObservationHandler(new SimpleMeterRegistry()) {});
-    assertTrue(sends(registry).isWatched());
+    assertTrue(sends(registry).hasRealObservations());
   }
 
   @Test
@@ -142,8 +142,8 @@ final class SendTimersTest {
                 throw new IllegalStateException("failed by the test");
               }
             });
-    begun.retried();
-    begun.confirmed(RECEIPT);
+    begun.onRetry();
+    begun.onConfirmed(RECEIPT);
     assertNull(timed.beginTimed(Message.to("invoices")));
     assertEquals(0, meters.get("bowline.send.active").longTaskTimer().activeTasks());
   }

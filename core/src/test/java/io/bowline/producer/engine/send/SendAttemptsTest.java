@@ -33,15 +33,15 @@ class SendAttemptsTest {
     Retry retry =
         Retry.attempts(attempts).backoff(Duration.ofSeconds(1), Duration.ofSeconds(1)).jitter(0);
     SendAttempts sending = new SendAttempts(retry, WITHIN);
-    sending.accepted(START);
+    sending.startDeadlineAt(START);
     return sending;
   }
 
   private Next play(SendAttempts sending, List<Verdict> verdicts) {
     Next next = new TryAgain(0);
     for (Verdict verdict : verdicts) {
-      sending.tried();
-      next = sending.failed(verdict, START, random);
+      sending.beginAttempt();
+      next = sending.decideAfterFailure(verdict, START, random);
     }
     return next;
   }
@@ -76,21 +76,21 @@ class SendAttemptsTest {
     assertTrue(sending.mayTry(START));
     assertTrue(sending.mayTry(START + WITHIN));
     assertFalse(sending.mayTry(START + WITHIN + 1));
-    sending.tried();
-    Next inTime = sending.failed(NOT_STORED, START + SECONDS.toNanos(9), random);
+    sending.beginAttempt();
+    Next inTime = sending.decideAfterFailure(NOT_STORED, START + SECONDS.toNanos(9), random);
     assertInstanceOf(TryAgain.class, inTime);
-    sending.tried();
-    Next late = sending.failed(NOT_STORED, START + SECONDS.toNanos(9) + 1, random);
+    sending.beginAttempt();
+    Next late = sending.decideAfterFailure(NOT_STORED, START + SECONDS.toNanos(9) + 1, random);
     assertEquals(new GiveUp(Outcome.REJECTED, Reason.DEADLINE), late);
   }
 
   @Test
   void aMessageThatCameJustNowMayBeTriedOnceHoweverShortItsTime() {
     SendAttempts sending = new SendAttempts(Retry.forever(), 0);
-    sending.accepted(START);
+    sending.startDeadlineAt(START);
     assertTrue(sending.mayTry(START));
-    sending.tried();
-    Next next = sending.failed(UNKNOWN, START, random);
+    sending.beginAttempt();
+    Next next = sending.decideAfterFailure(UNKNOWN, START, random);
     assertEquals(new GiveUp(Outcome.UNKNOWN, Reason.DEADLINE), next);
   }
 
@@ -98,28 +98,28 @@ class SendAttemptsTest {
   void aVeryLongDeadlineDoesNotOverflow() {
     SendAttempts sending =
         new SendAttempts(Retry.forever(), SteadyClock.nanos(Duration.ofSeconds(Long.MAX_VALUE)));
-    sending.accepted(START);
+    sending.startDeadlineAt(START);
     assertTrue(sending.mayTry(START + Duration.ofDays(1).toNanos()));
   }
 
   @Test
   void anAbandonedSendIsUnknownOnlyIfAnAttemptMayHaveStoredIt() {
     SendAttempts fresh = sending(9);
-    assertEquals(Outcome.REJECTED, fresh.abandoned(false));
-    assertEquals(Outcome.UNKNOWN, fresh.abandoned(true));
+    assertEquals(Outcome.REJECTED, fresh.outcomeIfAbandoned(false));
+    assertEquals(Outcome.UNKNOWN, fresh.outcomeIfAbandoned(true));
     SendAttempts failed = sending(9);
     play(failed, List.of(NOT_STORED));
-    assertEquals(Outcome.REJECTED, failed.abandoned(false));
+    assertEquals(Outcome.REJECTED, failed.outcomeIfAbandoned(false));
     play(failed, List.of(UNKNOWN));
-    assertEquals(Outcome.UNKNOWN, failed.abandoned(false));
+    assertEquals(Outcome.UNKNOWN, failed.outcomeIfAbandoned(false));
   }
 
   @Test
   void aStoredMessageIsNeverRejectedHoweverLateItsConfirm() {
     SendAttempts sending = sending(9);
-    sending.tried();
-    sending.stored();
-    assertEquals(Outcome.UNKNOWN, sending.abandoned(false));
+    sending.beginAttempt();
+    sending.markStored();
+    assertEquals(Outcome.UNKNOWN, sending.outcomeIfAbandoned(false));
   }
 
   @Test

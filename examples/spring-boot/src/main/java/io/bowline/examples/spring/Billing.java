@@ -34,7 +34,7 @@ class Billing {
 
   /** Shares the consumer of the orders, so it is called in order with them. */
   @BowlineListener(group = "billing")
-  void move(AddressChanged change) {
+  void onAddressChanged(AddressChanged change) {
     log.debug("Later invoices of {} go to a new address", change.customer());
   }
 }

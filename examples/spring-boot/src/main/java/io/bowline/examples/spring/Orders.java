@@ -28,19 +28,19 @@ class Orders {
   @PostMapping("/orders")
   OrderPlaced place(@PathVariable String name, @RequestParam String product) {
     customers.countOrder(name);
-    OrderPlaced order = new OrderPlaced(name, find(name).orders, product);
+    OrderPlaced order = new OrderPlaced(name, findCustomer(name).orders, product);
     outbox.append(order);
     return order;
   }
 
   @PutMapping("/address")
-  void move(@PathVariable String name, @RequestParam String address) {
-    Customer customer = find(name);
+  void changeAddress(@PathVariable String name, @RequestParam String address) {
+    Customer customer = findCustomer(name);
     customer.moveTo(address);
     customers.save(customer); // publishes its event, which Bowline appends to the outbox
   }
 
-  private Customer find(String name) {
+  private Customer findCustomer(String name) {
     return customers
         .findById(name)
         .orElseThrow(() -> new ResponseStatusException(HttpStatus.NOT_FOUND));

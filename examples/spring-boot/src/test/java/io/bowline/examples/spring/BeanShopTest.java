@@ -27,7 +27,7 @@ final class BeanShopTest {
 
   @Test
   void theEventOfAnAggregateIsSentOnce(@Autowired Orders orders) {
-    orders.move("anna", "Harbour Road 1");
+    orders.changeAddress("anna", "Harbour Road 1");
     assertEquals(
         List.of(new AddressChanged("anna", "Harbour Road 1")),
         bowline.sent("orders", AddressChanged.class));

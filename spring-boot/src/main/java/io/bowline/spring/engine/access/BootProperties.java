@@ -30,7 +30,7 @@ public final class BootProperties {
   private final Environment environment;
   private final Binder binder;
   private final String prefix;
-  private final Set<String> used = new HashSet<>();
+  private final Set<String> usedNames = new HashSet<>();
 
   public BootProperties(Environment environment, String prefix) {
     this.environment = environment;
@@ -39,52 +39,52 @@ public final class BootProperties {
   }
 
   /** The whole name of a property. */
-  public String name(String name) {
+  public String fullName(String name) {
     return prefix + "." + name;
   }
 
   /** The text of a property; empty if the property is missing or set to an empty text. */
-  public Optional<String> text(String name) {
-    return bound(name, Bindable.of(String.class)).filter(StringUtils::hasLength);
+  public Optional<String> readText(String name) {
+    return bindAndMarkUsed(name, Bindable.of(String.class)).filter(StringUtils::hasLength);
   }
 
-  public Optional<Boolean> flag(String name) {
-    return bound(name, Bindable.of(Boolean.class));
+  public Optional<Boolean> readFlag(String name) {
+    return bindAndMarkUsed(name, Bindable.of(Boolean.class));
   }
 
-  List<String> list(String name) {
-    return bound(name, Bindable.listOf(String.class)).orElse(List.of());
+  List<String> readList(String name) {
+    return bindAndMarkUsed(name, Bindable.listOf(String.class)).orElse(List.of());
   }
 
-  /** Reads a map, whose entries count as unused until they are passed to {@link #used}. */
-  public Map<String, String> map(String name) {
-    return bound(name, Bindable.mapOf(String.class, String.class)).orElse(Map.of());
+  /** Reads a map, whose entries count as unused until they are passed to {@link #usedNames}. */
+  public Map<String, String> readMap(String name) {
+    return bindAndMarkUsed(name, Bindable.mapOf(String.class, String.class)).orElse(Map.of());
   }
 
-  public <T> Optional<T> value(String name, Class<T> type) {
-    return bound(name, Bindable.of(type));
+  public <T> Optional<T> readValue(String name, Class<T> type) {
+    return bindAndMarkUsed(name, Bindable.of(type));
   }
 
-  private <T> Optional<T> bound(String name, Bindable<T> type) {
-    Optional<T> value = Optional.ofNullable(binder.bind(name(name), type).orElse(null));
-    value.ifPresent(found -> used(name(name)));
+  private <T> Optional<T> bindAndMarkUsed(String name, Bindable<T> type) {
+    Optional<T> value = Optional.ofNullable(binder.bind(fullName(name), type).orElse(null));
+    value.ifPresent(found -> markUsed(fullName(name)));
     return value;
   }
 
   /** Marks a property as used, by its full name. */
-  public void used(String name) {
-    used.add(relaxed(name));
+  public void markUsed(String name) {
+    usedNames.add(normalizeName(name));
   }
 
   /** The sorted names of the properties that have a value and were not used. */
-  public Set<String> unused() {
+  public Set<String> unusedNames() {
     ConfigurationPropertyName root = ConfigurationPropertyName.of(prefix);
     Set<String> names = new TreeSet<>();
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       if (source instanceof IterableConfigurationPropertySource listed) {
         listed.stream()
             .filter(name -> root.equals(name) || root.isAncestorOf(name))
-            .filter(name -> !used.contains(relaxed(name.toString())))
+            .filter(name -> !usedNames.contains(normalizeName(name.toString())))
             .filter(name -> hasValue(source, name))
             .forEach(name -> names.add(name.toString()));
       }
@@ -100,8 +100,8 @@ public final class BootProperties {
 
   /** Warns of unused properties, unless the service has set {@code bowline.ported}. */
   void logUnused() {
-    Set<String> names = unused();
-    if (!names.isEmpty() && !binder.bind(SpringProject.PORTED, Boolean.class).isBound()) {
+    Set<String> names = unusedNames();
+    if (!names.isEmpty() && !binder.bind(SpringProject.PORTED_PROPERTY, Boolean.class).isBound()) {
       log.warn(
           "Bowline takes address, login and TLS from {}.*, and does not use {}. Set"
               + " bowline.ported=true to keep their effect, or false if they are not meant for"
@@ -112,7 +112,7 @@ public final class BootProperties {
   }
 
   /** One key for all spellings of a name, and for all elements of a list. */
-  public static String relaxed(String name) {
+  public static String normalizeName(String name) {
     return name.toLowerCase(Locale.ROOT).replaceAll("\\[\\d+]|[^a-z0-9]", "");
   }
 }

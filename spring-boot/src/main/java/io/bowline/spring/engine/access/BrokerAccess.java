@@ -38,72 +38,75 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
         new ServiceConnections(
             context.getBeanProvider(ConnectionDetails.class).orderedStream().toList());
     Map<String, String> properties =
-        QueueProperties.restored(settings.properties(), context.getEnvironment());
+        QueueProperties.restoreNames(settings.properties(), context.getEnvironment());
     String address = settings.address();
     BrokerAccess own =
         address == null || address.isBlank()
             ? null
-            : new BrokerAccess(TypedText.address(address), properties);
-    Optional<ServiceConnections.Kafka> kafka = services.kafka();
-    Optional<ServiceConnections.Rabbit> rabbit = services.rabbit();
-    if (kafka.isPresent() && (rabbit.isEmpty() || is(own, "kafka"))) {
-      return Optional.of(new KafkaAccess(context).of(kafka.get(), own, properties));
+            : new BrokerAccess(TypedText.cleanAddress(address), properties);
+    Optional<ServiceConnections.Kafka> kafka = services.findKafka();
+    Optional<ServiceConnections.Rabbit> rabbit = services.findRabbit();
+    if (kafka.isPresent() && (rabbit.isEmpty() || isForSystem(own, "kafka"))) {
+      return Optional.of(
+          new KafkaAccess(context).fromServiceConnection(kafka.get(), own, properties));
     }
-    if (rabbit.isPresent() && (kafka.isEmpty() || is(own, "rabbitmq"))) {
-      return Optional.of(new RabbitAccess(context).of(rabbit.get(), own, properties));
+    if (rabbit.isPresent() && (kafka.isEmpty() || isForSystem(own, "rabbitmq"))) {
+      return Optional.of(
+          new RabbitAccess(context).fromServiceConnection(rabbit.get(), own, properties));
     }
     if (kafka.isPresent()) {
-      throw both("There are service connections to both Kafka and RabbitMQ");
+      throw twoBrokersError("There are service connections to both Kafka and RabbitMQ");
     }
     return own == null
-        ? ofBoot(settings, properties, context)
-        : Optional.of(own.completed(context));
+        ? fromBootProperties(settings, properties, context)
+        : Optional.of(own.completeForBrokerKind(context));
   }
 
   /** The kind of broker, such as {@code kafka}. */
   public String system() {
-    return Transports.system(parsed());
+    return Transports.system(parseAddress());
   }
 
-  private BrokerAccess completed(ApplicationContext context) {
+  private BrokerAccess completeForBrokerKind(ApplicationContext context) {
     return switch (system()) {
-      case "kafka" -> new KafkaAccess(context).beside(this);
-      case "rabbitmq" -> new RabbitAccess(context).beside(this);
-      case "memory" -> TestBrokers.unshared(this);
+      case "kafka" -> new KafkaAccess(context).fromBowlineAddress(this);
+      case "rabbitmq" -> new RabbitAccess(context).fromBowlineAddress(this);
+      case "memory" -> TestBrokers.claimOrCreateBroker(this);
       default -> this;
     };
   }
 
-  private static Optional<BrokerAccess> ofBoot(
+  private static Optional<BrokerAccess> fromBootProperties(
       BowlineProperties settings, Map<String, String> properties, ApplicationContext context) {
     KafkaAccess kafka = new KafkaAccess(context);
     RabbitAccess rabbit = new RabbitAccess(context);
     if (kafka.hasHosts() && rabbit.hasHosts()) {
-      throw both("Both spring.kafka.* and spring.rabbitmq.* name a broker");
+      throw twoBrokersError("Both spring.kafka.* and spring.rabbitmq.* name a broker");
     }
     if (kafka.hasHosts()) {
-      return Optional.of(kafka.alone(properties));
+      return Optional.of(kafka.fromBootProperties(properties));
     }
     if (rabbit.hasHosts()) {
-      return Optional.of(rabbit.alone(properties));
+      return Optional.of(rabbit.fromBootProperties(properties));
     }
     if (settings.address() != null) {
-      throw new IllegalStateException("bowline.address is empty. " + BrokerConnection.ADVICE);
+      throw new IllegalStateException(
+          "bowline.address is empty. " + BrokerConnection.SET_ADDRESS_ADVICE);
     }
     // A ported service may rely on Boot's default, which is localhost.
     return SpringProject.of(context.getEnvironment(), "")
         .map(
             project ->
                 project == SpringProject.KAFKA
-                    ? kafka.alone(properties)
-                    : rabbit.alone(properties));
+                    ? kafka.fromBootProperties(properties)
+                    : rabbit.fromBootProperties(properties));
   }
 
-  private static boolean is(@Nullable BrokerAccess own, String system) {
+  private static boolean isForSystem(@Nullable BrokerAccess own, String system) {
     return own != null && own.system().equals(system);
   }
 
-  private static IllegalStateException both(String what) {
+  private static IllegalStateException twoBrokersError(String what) {
     return new IllegalStateException(
         what
             + ", and Bowline uses one. Set bowline.address to kafka://host:port, or to"
@@ -111,28 +114,29 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
             + " Boot's settings");
   }
 
-  BrokerAddress parsed() {
+  BrokerAddress parseAddress() {
     return BrokerAddress.parse(address);
   }
 
   /** Whether the address or the properties ask for TLS. */
   boolean hasTls() {
-    return switch (parsed().scheme()) {
+    return switch (parseAddress().scheme()) {
       case "amqps" -> true;
       case "kafka" -> KafkaAccess.hasTls(this);
-      default -> Boolean.parseBoolean(TypedText.value(allProperties().getOrDefault("ssl", "")));
+      default ->
+          Boolean.parseBoolean(TypedText.cleanValue(allProperties().getOrDefault("ssl", "")));
     };
   }
 
   /** The properties, with those of the address's query. */
   public Map<String, String> allProperties() {
-    Map<String, String> all = new HashMap<>(parsed().query());
+    Map<String, String> all = new HashMap<>(parseAddress().query());
     all.putAll(properties);
     return all;
   }
 
   /** The properties that name queues of RabbitMQ. */
-  public Map<String, String> queues() {
+  public Map<String, String> queueProperties() {
     Map<String, String> all = allProperties();
     all.keySet().removeIf(name -> !name.startsWith(QueueProperties.PREFIX));
     return all;
@@ -141,6 +145,6 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
   /** Shows the address without its secrets. */
   @Override
   public String toString() {
-    return parsed().toString();
+    return parseAddress().toString();
   }
 }

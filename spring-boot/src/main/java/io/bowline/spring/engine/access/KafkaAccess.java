@@ -30,23 +30,24 @@ import org.springframework.context.ApplicationContext;
 final class KafkaAccess {
   private static final Logger log = LoggerFactory.getLogger(KafkaAccess.class);
 
-  private static final int PORT = 9092;
-  private static final String SERVERS = "bootstrap.servers";
-  private static final String PROTOCOL = "security.protocol";
-  private static final String JAAS = "sasl.jaas.config";
-  private static final String BUNDLE = "ssl.bundle";
-  private static final String TRUST = "ssl.truststore.";
-  private static final String KEY = "ssl.key";
-  private static final String SERVICE = "the service connection";
+  private static final int DEFAULT_PORT = 9092;
+  private static final String BOOTSTRAP_SERVERS = "bootstrap.servers";
+  private static final String SECURITY_PROTOCOL = "security.protocol";
+  private static final String JAAS_CONFIG = "sasl.jaas.config";
+  private static final String SSL_BUNDLE = "ssl.bundle";
+  private static final String TRUST_STORE_PREFIX = "ssl.truststore.";
+  private static final String KEY_STORE_PREFIX = "ssl.key";
+  private static final String SERVICE_CONNECTION_LABEL = "the service connection";
 
   /** The prefixes of those settings of Kafka's client that concern the connection. */
-  private static final List<String> OF_CONNECTION =
-      List.of(SERVERS, "security.", "ssl.", "sasl.", "client.dns.lookup", "config.providers");
+  private static final List<String> CONNECTION_SETTING_PREFIXES =
+      List.of(
+          BOOTSTRAP_SERVERS, "security.", "ssl.", "sasl.", "client.dns.lookup", "config.providers");
 
-  private static final Map<String, String> NAMES =
+  private static final Map<String, String> CLIENT_NAMES_BY_BOOT_NAME =
       Map.ofEntries(
-          Map.entry(PROTOCOL, PROTOCOL),
-          Map.entry(BUNDLE, BUNDLE),
+          Map.entry(SECURITY_PROTOCOL, SECURITY_PROTOCOL),
+          Map.entry(SSL_BUNDLE, SSL_BUNDLE),
           Map.entry("ssl.protocol", "ssl.protocol"),
           Map.entry("ssl.key-password", "ssl.key.password"),
           Map.entry("ssl.key-store-certificate-chain", "ssl.keystore.certificate.chain"),
@@ -60,11 +61,11 @@ final class KafkaAccess {
           Map.entry("ssl.trust-store-type", "ssl.truststore.type"));
 
   private final ApplicationContext context;
-  private final BootProperties boot;
-  private final StoreCopies copies = new StoreCopies();
+  private final BootProperties bootProperties;
+  private final StoreCopies storeCopies = new StoreCopies();
 
   /** What Boot would give its producer and consumer, and what is set for its admin client only. */
-  private final List<Map<String, Setting>> clients;
+  private final List<Map<String, Setting>> settingsByClient;
 
   /** A value, which may be a secret, and the property that set it. */
   private record Setting(String property, String value) {
@@ -76,32 +77,42 @@ final class KafkaAccess {
 
   KafkaAccess(ApplicationContext context) {
     this.context = context;
-    this.boot = new BootProperties(context.getEnvironment(), "spring.kafka");
-    this.clients = List.of(read("", "producer."), read("", "consumer."), read("admin."));
+    this.bootProperties = new BootProperties(context.getEnvironment(), "spring.kafka");
+    this.settingsByClient =
+        List.of(
+            readClientSettings("", "producer."),
+            readClientSettings("", "consumer."),
+            readClientSettings("admin."));
   }
 
-  private Map<String, Setting> read(String... levels) {
+  private Map<String, Setting> readClientSettings(String... levels) {
     Map<String, Setting> found = new TreeMap<>();
     for (String level : levels) {
-      if (level.isEmpty() && boot.flag("jaas.enabled").orElse(false)) {
-        found.put(JAAS, new Setting(boot.name("jaas"), jaas()));
+      if (level.isEmpty() && bootProperties.readFlag("jaas.enabled").orElse(false)) {
+        found.put(JAAS_CONFIG, new Setting(bootProperties.fullName("jaas"), buildJaasConfig()));
       }
-      List<String> servers = boot.list(level + "bootstrap-servers");
+      List<String> servers = bootProperties.readList(level + "bootstrap-servers");
       if (!servers.isEmpty()) {
         found.put(
-            SERVERS,
-            new Setting(boot.name(level + "bootstrap-servers"), String.join(",", servers)));
+            BOOTSTRAP_SERVERS,
+            new Setting(
+                bootProperties.fullName(level + "bootstrap-servers"), String.join(",", servers)));
       }
-      NAMES.forEach(
+      CLIENT_NAMES_BY_BOOT_NAME.forEach(
           (name, key) ->
-              boot.text(level + name)
-                  .ifPresent(value -> found.put(key, new Setting(boot.name(level + name), value))));
-      boot.map(level + "properties")
+              bootProperties
+                  .readText(level + name)
+                  .ifPresent(
+                      value ->
+                          found.put(
+                              key, new Setting(bootProperties.fullName(level + name), value))));
+      bootProperties
+          .readMap(level + "properties")
           .forEach(
               (key, value) -> {
-                if (OF_CONNECTION.stream().anyMatch(key::startsWith)) {
-                  String property = boot.name(level + "properties." + key);
-                  boot.used(property);
+                if (CONNECTION_SETTING_PREFIXES.stream().anyMatch(key::startsWith)) {
+                  String property = bootProperties.fullName(level + "properties." + key);
+                  bootProperties.markUsed(property);
                   found.put(key, new Setting(property, value));
                 }
               });
@@ -109,17 +120,23 @@ final class KafkaAccess {
     return found;
   }
 
-  private String jaas() {
+  private String buildJaasConfig() {
     StringBuilder text =
         new StringBuilder(
-                boot.text("jaas.login-module")
+                bootProperties
+                    .readText("jaas.login-module")
                     .orElse("com.sun.security.auth.module.Krb5LoginModule"))
             .append(' ')
-            .append(boot.text("jaas.control-flag").orElse("required").toLowerCase(Locale.ROOT));
-    boot.map("jaas.options")
+            .append(
+                bootProperties
+                    .readText("jaas.control-flag")
+                    .orElse("required")
+                    .toLowerCase(Locale.ROOT));
+    bootProperties
+        .readMap("jaas.options")
         .forEach(
             (name, value) -> {
-              boot.used(boot.name("jaas.options." + name));
+              bootProperties.markUsed(bootProperties.fullName("jaas.options." + name));
               String escaped = value.replace("\\", "\\\\").replace("\"", "\\\"");
               text.append(" %s=\"%s\"".formatted(name, escaped));
             });
@@ -127,33 +144,42 @@ final class KafkaAccess {
   }
 
   boolean hasHosts() {
-    return all(SERVERS).findAny().isPresent();
+    return settingsNamed(BOOTSTRAP_SERVERS).findAny().isPresent();
   }
 
   /** The cluster that Boot's properties name. */
-  BrokerAccess alone(Map<String, String> own) {
-    String servers = hasHosts() ? one(SERVERS, "bowline.address").value : "localhost:" + PORT;
-    return checked(address(servers), merged(own, Optional.empty()), askingForTls());
+  BrokerAccess fromBootProperties(Map<String, String> own) {
+    String servers =
+        hasHosts()
+            ? requireCommonSetting(BOOTSTRAP_SERVERS, "bowline.address").value
+            : "localhost:" + DEFAULT_PORT;
+    return checkTlsAndBuildAccess(
+        toBrokerAddress(servers), mergeSettings(own, Optional.empty()), findPropertyRequiringTls());
   }
 
   /**
    * The cluster of {@code bowline.address}. Login and certificates of another cluster are not sent
    * to it.
    */
-  BrokerAccess beside(BrokerAccess own) {
-    List<String> hosts = own.parsed().hosts(PORT);
+  BrokerAccess fromBowlineAddress(BrokerAccess own) {
+    List<String> hosts = own.parseAddress().hosts(DEFAULT_PORT);
     boolean same =
         !hasHosts()
-            || all(SERVERS)
-                .map(servers -> BrokerAddress.parse(address(servers.value)).hosts(PORT))
+            || settingsNamed(BOOTSTRAP_SERVERS)
+                .map(
+                    servers ->
+                        BrokerAddress.parse(toBrokerAddress(servers.value)).hosts(DEFAULT_PORT))
                 .anyMatch(named -> !Collections.disjoint(named, hosts));
     if (same) {
-      if (own.parsed().user().isPresent()) {
-        clients.forEach(client -> client.remove(JAAS));
+      if (own.parseAddress().user().isPresent()) {
+        settingsByClient.forEach(client -> client.remove(JAAS_CONFIG));
       }
-      return checked(own.address(), merged(settings(own), Optional.empty()), askingForTls());
+      return checkTlsAndBuildAccess(
+          own.address(),
+          mergeSettings(settingsWithImpliedTls(own), Optional.empty()),
+          findPropertyRequiringTls());
     }
-    Optional<String> asking = askingForTls();
+    Optional<String> asking = findPropertyRequiringTls();
     if (asking.isPresent() && !hasTls(own)) {
       throw new IllegalStateException(
           ("%s asks for TLS, and bowline.address names other servers without it. Remove"
@@ -166,81 +192,91 @@ final class KafkaAccess {
   }
 
   /** The cluster of a service connection, in place of an address. */
-  BrokerAccess of(
+  BrokerAccess fromServiceConnection(
       ServiceConnections.Kafka service, @Nullable BrokerAccess replaced, Map<String, String> own) {
     Map<String, String> first = new HashMap<>(own);
-    service.protocol().ifPresent(protocol -> first.putIfAbsent(PROTOCOL, protocol));
-    Optional<String> asking = askingForTls();
+    service.protocol().ifPresent(protocol -> first.putIfAbsent(SECURITY_PROTOCOL, protocol));
+    Optional<String> asking = findPropertyRequiringTls();
     if (service.bundle().isPresent() || isTls(service.protocol().orElse(null))) {
-      asking = Optional.of(SERVICE);
+      asking = Optional.of(SERVICE_CONNECTION_LABEL);
     } else if (replaced != null && replaced.hasTls()) {
       asking = Optional.of("bowline.address");
     }
-    Map<String, String> all = merged(first, service.bundle());
-    if (asking.isPresent() && !asking.get().equals(SERVICE) && !isTls(all.get(PROTOCOL))) {
+    Map<String, String> all = mergeSettings(first, service.bundle());
+    if (asking.isPresent()
+        && !asking.get().equals(SERVICE_CONNECTION_LABEL)
+        && !isTls(all.get(SECURITY_PROTOCOL))) {
       throw new IllegalStateException(
           ("%s asks for TLS, and the service connection to Kafka has none. Give it an SSL bundle,"
                   + " or override that property where the service connection is used")
               .formatted(asking.get()));
     }
-    return checked(address(String.join(",", service.hosts())), all, asking);
+    return checkTlsAndBuildAccess(toBrokerAddress(String.join(",", service.hosts())), all, asking);
   }
 
   static boolean hasTls(BrokerAccess own) {
-    return isTls(settings(own).get(PROTOCOL));
+    return isTls(settingsWithImpliedTls(own).get(SECURITY_PROTOCOL));
   }
 
   /** A login in the address implies TLS. */
-  private static Map<String, String> settings(BrokerAccess own) {
+  private static Map<String, String> settingsWithImpliedTls(BrokerAccess own) {
     Map<String, String> settings = own.allProperties();
-    if (own.parsed().user().isPresent()) {
-      settings.putIfAbsent(PROTOCOL, "SASL_SSL");
+    if (own.parseAddress().user().isPresent()) {
+      settings.putIfAbsent(SECURITY_PROTOCOL, "SASL_SSL");
     }
     return settings;
   }
 
-  private BrokerAccess checked(String address, Map<String, String> all, Optional<String> asking) {
-    if (asking.isPresent() && !isTls(all.get(PROTOCOL))) {
+  private BrokerAccess checkTlsAndBuildAccess(
+      String address, Map<String, String> all, Optional<String> asking) {
+    if (asking.isPresent() && !isTls(all.get(SECURITY_PROTOCOL))) {
       throw new IllegalStateException(
           ("%s asks for TLS, and Bowline would connect without it. Set"
                   + " spring.kafka.security.protocol to SSL or SASL_SSL, and no other"
                   + " security.protocol in bowline.address or bowline.properties")
               .formatted(asking.get()));
     }
-    boot.logUnused();
-    return new BrokerAccess(address, all, copies::delete);
+    bootProperties.logUnused();
+    return new BrokerAccess(address, all, storeCopies::delete);
   }
 
   /**
    * The property that asks for TLS. A key store or trust store implies TLS, unless a protocol is
    * named.
    */
-  private Optional<String> askingForTls() {
+  private Optional<String> findPropertyRequiringTls() {
     Stream<Setting> asking =
-        all(PROTOCOL).findAny().isPresent()
-            ? all(PROTOCOL).filter(protocol -> isTls(protocol.value))
+        settingsNamed(SECURITY_PROTOCOL).findAny().isPresent()
+            ? settingsNamed(SECURITY_PROTOCOL).filter(protocol -> isTls(protocol.value))
             : Stream.concat(
-                keys().filter(KafkaAccess::isOfStore).flatMap(this::all),
-                all(SERVERS).filter(servers -> servers.value.contains("SSL://")));
+                settingNames().filter(KafkaAccess::isTlsStoreSetting).flatMap(this::settingsNamed),
+                settingsNamed(BOOTSTRAP_SERVERS)
+                    .filter(servers -> servers.value.contains("SSL://")));
     return asking.map(Setting::property).findFirst();
   }
 
-  private Map<String, String> merged(Map<String, String> own, Optional<SslBundle> ofService) {
+  private Map<String, String> mergeSettings(
+      Map<String, String> own, Optional<SslBundle> ofService) {
     Map<String, String> all = new HashMap<>();
-    boolean bundled = ofService.isPresent() || all(BUNDLE).findAny().isPresent();
-    keys()
-        .filter(key -> !key.equals(SERVERS) && !isReplaced(key, own.keySet()))
-        .filter(key -> !(bundled && isOfStore(key)))
-        .forEach(key -> all.put(key, value(one(key, "bowline.properties." + key))));
+    boolean bundled = ofService.isPresent() || settingsNamed(SSL_BUNDLE).findAny().isPresent();
+    settingNames()
+        .filter(key -> !key.equals(BOOTSTRAP_SERVERS) && !isReplaced(key, own.keySet()))
+        .filter(key -> !(bundled && isTlsStoreSetting(key)))
+        .forEach(
+            key ->
+                all.put(key, resolveValue(requireCommonSetting(key, "bowline.properties." + key))));
     if (ofService.isPresent()) {
-      all.putAll(inMemory(new TlsStores(ofService.get(), SERVICE)));
-      all.putAll(options(ofService.get()));
+      all.putAll(toPemSettings(new TlsStores(ofService.get(), SERVICE_CONNECTION_LABEL)));
+      all.putAll(toTlsOptionSettings(ofService.get()));
     } else if (bundled) {
-      Setting named = one(BUNDLE, "the same bundle for all");
-      SslBundle bundle = TlsStores.bundle(context, named.property, named.value);
+      Setting named = requireCommonSetting(SSL_BUNDLE, "the same bundle for all");
+      SslBundle bundle = TlsStores.requireBundle(context, named.property, named.value);
       TlsStores stores = new TlsStores(bundle, named.property);
-      all.putAll(isReloaded(named.value) ? inFiles(stores, named.value) : inMemory(stores));
-      all.putAll(options(bundle));
+      all.putAll(
+          isBundleReloadable(named.value)
+              ? copyStoresToFiles(stores, named.value)
+              : toPemSettings(stores));
+      all.putAll(toTlsOptionSettings(bundle));
     }
     all.keySet().removeIf(key -> isReplaced(key, own.keySet()));
     all.putAll(own);
@@ -250,12 +286,12 @@ final class KafkaAccess {
   /** A store is replaced as a whole, since the parts of two do not fit together. */
   private static boolean isReplaced(String key, Set<String> own) {
     return own.contains(key)
-        || Stream.of(TRUST, KEY)
+        || Stream.of(TRUST_STORE_PREFIX, KEY_STORE_PREFIX)
             .filter(key::startsWith)
             .anyMatch(store -> own.stream().anyMatch(name -> name.startsWith(store)));
   }
 
-  private boolean isReloaded(String bundle) {
+  private boolean isBundleReloadable(String bundle) {
     Binder binder = Binder.get(context.getEnvironment());
     return Stream.of("pem", "jks")
         .map(kind -> "spring.ssl.bundle." + kind + "." + bundle + ".reload-on-update")
@@ -264,23 +300,25 @@ final class KafkaAccess {
   }
 
   /** Only files can be renewed. They need a writable folder, so other bundles stay in memory. */
-  private Map<String, String> inFiles(TlsStores stores, String bundle) {
+  private Map<String, String> copyStoresToFiles(TlsStores stores, String bundle) {
     Map<String, String> settings = new HashMap<>();
-    if (stores.hasTrusted()) {
+    if (stores.hasTrustedCertificates()) {
       settings.putAll(
-          copies.add("ssl.truststore", "ssl.truststore.location", stores, TlsStores::writeTrusted));
+          storeCopies.writeCopy(
+              "ssl.truststore", "ssl.truststore.location", stores, TlsStores::writeTrusted));
     }
     if (stores.hasKey()) {
       settings.putAll(
-          copies.add("ssl.keystore", "ssl.keystore.location", stores, TlsStores::writeKey));
+          storeCopies.writeCopy(
+              "ssl.keystore", "ssl.keystore.location", stores, TlsStores::writeKey));
     }
-    copies.follow(context, bundle);
+    storeCopies.followBundleReloads(context, bundle);
     return settings;
   }
 
-  private static Map<String, String> inMemory(TlsStores stores) {
+  private static Map<String, String> toPemSettings(TlsStores stores) {
     Map<String, String> settings = new HashMap<>();
-    if (stores.hasTrusted()) {
+    if (stores.hasTrustedCertificates()) {
       settings.put("ssl.truststore.type", "PEM");
       settings.put("ssl.truststore.certificates", stores.trustedPem());
     }
@@ -292,7 +330,7 @@ final class KafkaAccess {
     return settings;
   }
 
-  private static Map<String, String> options(SslBundle bundle) {
+  private static Map<String, String> toTlsOptionSettings(SslBundle bundle) {
     Map<String, String> settings = new HashMap<>();
     SslOptions options = bundle.getOptions();
     Optional.ofNullable(options.getCiphers())
@@ -305,12 +343,12 @@ final class KafkaAccess {
     return settings;
   }
 
-  private String value(Setting setting) {
+  private String resolveValue(Setting setting) {
     if (!setting.property.endsWith("-store-location")) {
       return setting.value;
     }
     try {
-      return TlsStores.resource(context, setting.property, setting.value)
+      return TlsStores.requireStoreResource(context, setting.property, setting.value)
           .getFile()
           .getAbsolutePath();
     } catch (IOException noFile) {
@@ -325,8 +363,8 @@ final class KafkaAccess {
    *
    * @param instead what to set if the clients have different values
    */
-  private Setting one(String key, String instead) {
-    List<Setting> set = all(key).toList();
+  private Setting requireCommonSetting(String key, String instead) {
+    List<Setting> set = settingsNamed(key).toList();
     for (Setting other : set) {
       if (!other.value.equals(set.get(0).value)) {
         throw new IllegalStateException(
@@ -337,24 +375,27 @@ final class KafkaAccess {
     return set.get(0);
   }
 
-  private Stream<Setting> all(String key) {
-    return clients.stream().flatMap(client -> Stream.ofNullable(client.get(key)));
+  private Stream<Setting> settingsNamed(String key) {
+    return settingsByClient.stream().flatMap(client -> Stream.ofNullable(client.get(key)));
   }
 
-  private Stream<String> keys() {
-    return clients.stream().flatMap(client -> client.keySet().stream()).distinct();
+  private Stream<String> settingNames() {
+    return settingsByClient.stream().flatMap(client -> client.keySet().stream()).distinct();
   }
 
-  private static boolean isOfStore(String key) {
-    return key.equals(BUNDLE) || key.startsWith(TRUST) || key.startsWith(KEY);
+  private static boolean isTlsStoreSetting(String key) {
+    return key.equals(SSL_BUNDLE)
+        || key.startsWith(TRUST_STORE_PREFIX)
+        || key.startsWith(KEY_STORE_PREFIX);
   }
 
   private static boolean isTls(@Nullable String protocol) {
-    return protocol != null && TypedText.value(protocol).toUpperCase(Locale.ROOT).endsWith("SSL");
+    return protocol != null
+        && TypedText.cleanValue(protocol).toUpperCase(Locale.ROOT).endsWith("SSL");
   }
 
   /** Kafka's client allows, and ignores, a listener's name before each host. */
-  private static String address(String servers) {
+  private static String toBrokerAddress(String servers) {
     return "kafka://" + servers.replaceAll("\\w+://|[\\s\"']", "");
   }
 }

@@ -12,18 +12,18 @@ import org.springframework.core.env.PropertySource;
 final class QueueProperties {
   static final String PREFIX = "queue.";
 
-  private static final String MAP = "bowline.properties.";
+  private static final String PROPERTIES_PREFIX = "bowline.properties.";
 
   private QueueProperties() {}
 
-  static Map<String, String> restored(Map<String, String> bound, Environment environment) {
+  static Map<String, String> restoreNames(Map<String, String> bound, Environment environment) {
     Map<String, String> all = new HashMap<>(bound);
     if (environment instanceof ConfigurableEnvironment configurable) {
       for (PropertySource<?> source : configurable.getPropertySources()) {
         if (source instanceof EnumerablePropertySource<?> listed) {
           for (String name : listed.getPropertyNames()) {
-            if (name.startsWith(MAP + PREFIX) && !name.contains("[")) {
-              String written = name.substring(MAP.length());
+            if (name.startsWith(PROPERTIES_PREFIX + PREFIX) && !name.contains("[")) {
+              String written = name.substring(PROPERTIES_PREFIX.length());
               all.remove(written.replaceAll("[^\\w.-]", ""));
               all.putIfAbsent(
                   written, bound.getOrDefault(written, environment.getRequiredProperty(name)));

@@ -37,60 +37,60 @@ final class RabbitAccess {
   private static final Logger log = LoggerFactory.getLogger(RabbitAccess.class);
 
   private static final String ADDRESSES = "addresses";
-  private static final String TLS = "amqps";
-  private static final String TRUST = "ssl.trust.store";
-  private static final String KEY = "ssl.key.store";
+  private static final String TLS_SCHEME = "amqps";
+  private static final String TRUST_STORE_PROPERTY = "ssl.trust.store";
+  private static final String KEY_STORE_PROPERTY = "ssl.key.store";
 
   /**
    * Each of these protocol names allows TLS 1.2, and the transport negotiates the newest version.
    */
-  private static final Set<String> PROTOCOLS = Set.of("TLS", "TLSv1.2", "TLSv1.3");
+  private static final Set<String> ACCEPTED_TLS_PROTOCOLS = Set.of("TLS", "TLSv1.2", "TLSv1.3");
 
-  private static final Pattern ADDRESS =
+  private static final Pattern ADDRESS_PATTERN =
       Pattern.compile(
           "(?:(?<scheme>amqps?)://)?(?:(?<user>[^:]*)(?::(?<password>.*))?@)?"
               + "(?<host>[^/@?]+)(?:/(?<vhost>[^@?]*))?");
 
   private final ApplicationContext context;
-  private final BootProperties boot;
+  private final BootProperties bootProperties;
 
   RabbitAccess(ApplicationContext context) {
     this.context = context;
-    this.boot = new BootProperties(context.getEnvironment(), "spring.rabbitmq");
+    this.bootProperties = new BootProperties(context.getEnvironment(), "spring.rabbitmq");
   }
 
   boolean hasHosts() {
-    return !boot.list(ADDRESSES).isEmpty()
-        || boot.text("host").isPresent()
-        || boot.text("port").isPresent();
+    return !bootProperties.readList(ADDRESSES).isEmpty()
+        || bootProperties.readText("host").isPresent()
+        || bootProperties.readText("port").isPresent();
   }
 
   /** The broker that Boot's properties name. */
-  BrokerAccess alone(Map<String, String> own) {
-    Optional<String> asking = askingForTls();
+  BrokerAccess fromBootProperties(Map<String, String> own) {
+    Optional<String> asking = findPropertyRequiringTls();
     if (asking.isPresent() && hasScheme("amqp")) {
       throw new IllegalStateException(
           "%s asks for TLS, and %s has an address without it. Write amqps:// in each"
-              .formatted(asking.get(), boot.name(ADDRESSES)));
+              .formatted(asking.get(), bootProperties.fullName(ADDRESSES)));
     }
     Rabbit named =
         new Rabbit(
-            hosts(),
-            user(),
-            password(),
-            part("vhost").or(() -> boot.text("virtual-host")),
+            configuredHosts(),
+            configuredUser(),
+            configuredPassword(),
+            firstAddressPart("vhost").or(() -> bootProperties.readText("virtual-host")),
             Optional.empty());
-    return access(address(named, asking.isPresent()), own, Optional.empty());
+    return buildAccess(formatAddress(named, asking.isPresent()), own, Optional.empty());
   }
 
   /**
    * The broker of {@code bowline.address}. Login and certificates of another broker are not sent to
    * it.
    */
-  BrokerAccess beside(BrokerAccess own) {
-    BrokerAddress address = own.parsed();
-    boolean tls = address.scheme().equals(TLS);
-    Optional<String> asking = askingForTls();
+  BrokerAccess fromBowlineAddress(BrokerAccess own) {
+    BrokerAddress address = own.parseAddress();
+    boolean tls = address.scheme().equals(TLS_SCHEME);
+    Optional<String> asking = findPropertyRequiringTls();
     if (asking.isPresent() && !tls) {
       throw new IllegalStateException(
           ("%s asks for TLS, and bowline.address has none. Remove bowline.address, or write"
@@ -98,84 +98,97 @@ final class RabbitAccess {
                   + " bean of type Bowline")
               .formatted(asking.get()));
     }
-    if (hasHosts() && Collections.disjoint(namedHosts(asking.isPresent()), hosts(address))) {
+    if (hasHosts()
+        && Collections.disjoint(
+            configuredHostsWithPorts(asking.isPresent()), hostsWithPorts(address))) {
       log.info("spring.rabbitmq.* names other hosts than {}, so Bowline does not use it", own);
       return own;
     }
-    String login = address.user().isPresent() ? "" : login(user(), password());
-    return access(
+    String login =
+        address.user().isPresent() ? "" : formatLogin(configuredUser(), configuredPassword());
+    return buildAccess(
         own.address().replaceFirst("://", Matcher.quoteReplacement("://" + login)),
         own.allProperties(),
         Optional.empty());
   }
 
   /** The broker of a service connection, in place of an address. */
-  BrokerAccess of(Rabbit service, @Nullable BrokerAccess replaced, Map<String, String> own) {
-    boolean tls = service.bundle().isPresent() || askingForTls().isPresent();
+  BrokerAccess fromServiceConnection(
+      Rabbit service, @Nullable BrokerAccess replaced, Map<String, String> own) {
+    boolean tls = service.bundle().isPresent() || findPropertyRequiringTls().isPresent();
     if (!tls && replaced != null && replaced.hasTls()) {
       throw new IllegalStateException(
           "bowline.address asks for TLS, and the service connection to RabbitMQ has none. Give it"
               + " an SSL bundle, or override that property where the service connection is used");
     }
-    Map<String, String> all = new HashMap<>(replaced == null ? Map.of() : replaced.queues());
+    Map<String, String> all =
+        new HashMap<>(replaced == null ? Map.of() : replaced.queueProperties());
     all.putAll(own);
-    return access(address(service, tls), all, service.bundle());
+    return buildAccess(formatAddress(service, tls), all, service.bundle());
   }
 
   /**
    * The property that asks for TLS. A key store or trust store implies TLS, unless that is turned
    * off.
    */
-  private Optional<String> askingForTls() {
-    Optional<Boolean> enabled = boot.flag("ssl.enabled");
+  private Optional<String> findPropertyRequiringTls() {
+    Optional<Boolean> enabled = bootProperties.readFlag("ssl.enabled");
     if (enabled.orElse(false)) {
-      return Optional.of(boot.name("ssl.enabled"));
+      return Optional.of(bootProperties.fullName("ssl.enabled"));
     }
-    if (hasScheme(TLS)) {
-      return Optional.of(boot.name(ADDRESSES));
+    if (hasScheme(TLS_SCHEME)) {
+      return Optional.of(bootProperties.fullName(ADDRESSES));
     }
     Stream<String> stores =
         enabled.isPresent() ? Stream.of() : Stream.of("ssl.trust-store", "ssl.key-store");
     return Stream.concat(Stream.of("ssl.bundle"), stores)
-        .filter(name -> boot.text(name).isPresent())
-        .map(boot::name)
+        .filter(name -> bootProperties.readText(name).isPresent())
+        .map(bootProperties::fullName)
         .findFirst();
   }
 
-  private BrokerAccess access(
+  private BrokerAccess buildAccess(
       String address, Map<String, String> own, Optional<SslBundle> ofService) {
     Map<String, String> all = new HashMap<>(own);
     StoreCopies copies = new StoreCopies();
-    if (BrokerAddress.parse(address).scheme().equals(TLS)) {
-      boot.flag("ssl.verify-hostname")
+    if (BrokerAddress.parse(address).scheme().equals(TLS_SCHEME)) {
+      bootProperties
+          .readFlag("ssl.verify-hostname")
           .ifPresent(verify -> all.putIfAbsent("ssl.verify.hostname", verify.toString()));
       TlsStores stores =
-          ofService.map(bundle -> stores(bundle, "the service connection")).orElseGet(this::stores);
+          ofService
+              .map(bundle -> readBundleStores(bundle, "the service connection"))
+              .orElseGet(this::readConfiguredStores);
       if (ofService.isEmpty()) {
-        boot.text("ssl.bundle")
+        bootProperties
+            .readText("ssl.bundle")
             .ifPresentOrElse(
-                bundle -> copies.follow(context, bundle), () -> useOriginals(all, stores));
+                bundle -> copies.followBundleReloads(context, bundle),
+                () -> useOriginalStoreFiles(all, stores));
       }
-      if (stores.hasTrusted() && !all.containsKey(TRUST)) {
-        all.putAll(copies.add(TRUST, TRUST, stores, TlsStores::writeTrusted));
+      if (stores.hasTrustedCertificates() && !all.containsKey(TRUST_STORE_PROPERTY)) {
+        all.putAll(
+            copies.writeCopy(
+                TRUST_STORE_PROPERTY, TRUST_STORE_PROPERTY, stores, TlsStores::writeTrusted));
       }
-      if (stores.hasKey() && !all.containsKey(KEY)) {
-        all.putAll(copies.add(KEY, KEY, stores, TlsStores::writeKey));
+      if (stores.hasKey() && !all.containsKey(KEY_STORE_PROPERTY)) {
+        all.putAll(
+            copies.writeCopy(KEY_STORE_PROPERTY, KEY_STORE_PROPERTY, stores, TlsStores::writeKey));
       }
     }
-    boot.logUnused();
+    bootProperties.logUnused();
     return new BrokerAccess(address, all, copies::delete);
   }
 
   /** Stores that are files need no copy, and the transport then sees when they are renewed. */
-  private void useOriginals(Map<String, String> all, TlsStores stores) {
-    useOriginal(all, TRUST, store("ssl.trust-store", "JKS"));
+  private void useOriginalStoreFiles(Map<String, String> all, TlsStores stores) {
+    useOriginalStoreFile(all, TRUST_STORE_PROPERTY, readStoreDetails("ssl.trust-store", "JKS"));
     if (stores.hasKey()) {
-      useOriginal(all, KEY, store("ssl.key-store", "PKCS12"));
+      useOriginalStoreFile(all, KEY_STORE_PROPERTY, readStoreDetails("ssl.key-store", "PKCS12"));
     }
   }
 
-  private static void useOriginal(
+  private static void useOriginalStoreFile(
       Map<String, String> all, String name, @Nullable JksSslStoreDetails store) {
     if (store != null && !all.containsKey(name) && store.location().startsWith("file:")) {
       try {
@@ -190,26 +203,30 @@ final class RabbitAccess {
     }
   }
 
-  private TlsStores stores() {
-    Optional<String> bundle = boot.text("ssl.bundle");
+  private TlsStores readConfiguredStores() {
+    Optional<String> bundle = bootProperties.readText("ssl.bundle");
     if (bundle.isPresent()) {
-      String property = boot.name("ssl.bundle");
-      return stores(TlsStores.bundle(context, property, bundle.get()), property);
+      String property = bootProperties.fullName("ssl.bundle");
+      return readBundleStores(TlsStores.requireBundle(context, property, bundle.get()), property);
     }
-    if (!boot.flag("ssl.validate-server-certificate").orElse(true)) {
+    if (!bootProperties.readFlag("ssl.validate-server-certificate").orElse(true)) {
       throw new IllegalStateException(
           "spring.rabbitmq.ssl.validate-server-certificate is false, and Bowline accepts no"
               + " untrusted certificate. Remove it, and put the broker's certificate into"
               + " spring.rabbitmq.ssl.trust-store");
     }
     JksSslStoreBundle stores =
-        new JksSslStoreBundle(store("ssl.key-store", "PKCS12"), store("ssl.trust-store", "JKS"));
-    String protocol = boot.text("ssl.algorithm").orElse(null);
-    return stores(SslBundle.of(stores, null, null, protocol), boot.name("ssl.*"));
+        new JksSslStoreBundle(
+            readStoreDetails("ssl.key-store", "PKCS12"),
+            readStoreDetails("ssl.trust-store", "JKS"));
+    String protocol = bootProperties.readText("ssl.algorithm").orElse(null);
+    return readBundleStores(
+        SslBundle.of(stores, null, null, protocol), bootProperties.fullName("ssl.*"));
   }
 
-  private static TlsStores stores(SslBundle bundle, String origin) {
-    if (bundle.getOptions().isSpecified() || !PROTOCOLS.contains(bundle.getProtocol())) {
+  private static TlsStores readBundleStores(SslBundle bundle, String origin) {
+    if (bundle.getOptions().isSpecified()
+        || !ACCEPTED_TLS_PROTOCOLS.contains(bundle.getProtocol())) {
       throw new IllegalStateException(
           ("%s sets ciphers or protocols, which Bowline cannot apply to RabbitMQ. Remove them, and"
                   + " set the JVM's jdk.tls.client.cipherSuites and jdk.tls.client.protocols")
@@ -218,101 +235,116 @@ final class RabbitAccess {
     return new TlsStores(bundle, origin);
   }
 
-  private @Nullable JksSslStoreDetails store(String name, String usualType) {
-    String location = boot.text(name).orElse(null);
+  private @Nullable JksSslStoreDetails readStoreDetails(String name, String usualType) {
+    String location = bootProperties.readText(name).orElse(null);
     if (location == null) {
       return null;
     }
     try {
       return new JksSslStoreDetails(
-          boot.text(name + "-type").orElse(usualType),
+          bootProperties.readText(name + "-type").orElse(usualType),
           null,
-          TlsStores.resource(context, boot.name(name), location).getURL().toString(),
-          boot.text(name + "-password").orElse(null));
+          TlsStores.requireStoreResource(context, bootProperties.fullName(name), location)
+              .getURL()
+              .toString(),
+          bootProperties.readText(name + "-password").orElse(null));
     } catch (IOException e) {
-      throw new UncheckedIOException("Cannot read " + boot.name(name) + ". Check its location", e);
+      throw new UncheckedIOException(
+          "Cannot read " + bootProperties.fullName(name) + ". Check its location", e);
     }
   }
 
-  private List<Matcher> addresses() {
+  private List<Matcher> parseAddresses() {
     List<Matcher> all =
-        boot.list(ADDRESSES).stream().map(TypedText::address).map(ADDRESS::matcher).toList();
+        bootProperties.readList(ADDRESSES).stream()
+            .map(TypedText::cleanAddress)
+            .map(ADDRESS_PATTERN::matcher)
+            .toList();
     if (!all.stream().allMatch(Matcher::matches)) {
       throw new IllegalStateException(
-          boot.name(ADDRESSES)
+          bootProperties.fullName(ADDRESSES)
               + " is malformed. Write [amqps://][user:password@]host[:port][/vhost]");
     }
     return all;
   }
 
   private boolean hasScheme(String scheme) {
-    return addresses().stream().anyMatch(address -> scheme.equals(address.group("scheme")));
+    return parseAddresses().stream().anyMatch(address -> scheme.equals(address.group("scheme")));
   }
 
   /**
    * Takes a part from the first address, as Boot does, which percent-decodes it in 4.2 and not in
    * 3.5.
    */
-  private Optional<String> part(String name) {
-    return addresses().stream()
+  private Optional<String> firstAddressPart(String name) {
+    return parseAddresses().stream()
         .findFirst()
         .map(address -> address.group(name))
         .map(
             text ->
-                SpringBootVersion.getVersion().matches("(3|4\\.[01])\\..*") ? text : decoded(text));
+                SpringBootVersion.getVersion().matches("(3|4\\.[01])\\..*")
+                    ? text
+                    : percentDecode(text));
   }
 
-  private String decoded(String text) {
+  private String percentDecode(String text) {
     try {
       return StringUtils.uriDecode(text, UTF_8);
     } catch (IllegalArgumentException showsTheText) {
-      throw new IllegalStateException(boot.name(ADDRESSES) + " is malformed. Write %25 for %");
+      throw new IllegalStateException(
+          bootProperties.fullName(ADDRESSES) + " is malformed. Write %25 for %");
     }
   }
 
-  private Optional<String> user() {
-    return part("user").or(() -> boot.text("username"));
+  private Optional<String> configuredUser() {
+    return firstAddressPart("user").or(() -> bootProperties.readText("username"));
   }
 
-  private Optional<String> password() {
-    return part("password").or(() -> boot.text("password"));
+  private Optional<String> configuredPassword() {
+    return firstAddressPart("password").or(() -> bootProperties.readText("password"));
   }
 
-  private List<String> hosts() {
-    List<String> listed = addresses().stream().map(address -> address.group("host")).toList();
-    String port = boot.text("port").map(number -> ":" + TypedText.value(number)).orElse("");
+  private List<String> configuredHosts() {
+    List<String> listed = parseAddresses().stream().map(address -> address.group("host")).toList();
+    String port =
+        bootProperties
+            .readText("port")
+            .map(number -> ":" + TypedText.cleanValue(number))
+            .orElse("");
     return listed.isEmpty()
-        ? List.of(boot.text("host").map(TypedText::value).orElse("localhost") + port)
+        ? List.of(
+            bootProperties.readText("host").map(TypedText::cleanValue).orElse("localhost") + port)
         : listed;
   }
 
-  private List<String> namedHosts(boolean tls) {
-    return hosts(BrokerAddress.parse(scheme(tls) + String.join(",", hosts())));
+  private List<String> configuredHostsWithPorts(boolean tls) {
+    return hostsWithPorts(
+        BrokerAddress.parse(schemePrefix(tls) + String.join(",", configuredHosts())));
   }
 
-  private static List<String> hosts(BrokerAddress address) {
-    return address.hosts(address.scheme().equals(TLS) ? 5671 : 5672);
+  private static List<String> hostsWithPorts(BrokerAddress address) {
+    return address.hosts(address.scheme().equals(TLS_SCHEME) ? 5671 : 5672);
   }
 
-  private static String address(Rabbit broker, boolean tls) {
-    return scheme(tls)
-        + login(broker.user(), broker.password())
+  private static String formatAddress(Rabbit broker, boolean tls) {
+    return schemePrefix(tls)
+        + formatLogin(broker.user(), broker.password())
         + String.join(",", broker.hosts())
-        + broker.virtualHost().map(name -> "/" + encoded(name)).orElse("");
+        + broker.virtualHost().map(name -> "/" + percentEncode(name)).orElse("");
   }
 
-  private static String scheme(boolean tls) {
+  private static String schemePrefix(boolean tls) {
     return tls ? "amqps://" : "rabbitmq://";
   }
 
   /** If only the user or only the password is missing, it defaults to guest, as in Boot. */
-  private static String login(Optional<String> user, Optional<String> password) {
+  private static String formatLogin(Optional<String> user, Optional<String> password) {
     return user.isEmpty() && password.isEmpty()
         ? ""
-        : encoded(user.orElse("guest")) + ":" + encoded(password.orElse("guest")) + "@";
+        : percentEncode(user.orElse("guest")) + ":" + percentEncode(password.orElse("guest")) + "@";
   }
 
-  private static String encoded(String part) {
+  private static String percentEncode(String part) {
     return URLEncoder.encode(part, UTF_8).replace("+", "%20");
   }
 }

@@ -15,7 +15,7 @@ import org.springframework.util.ReflectionUtils;
  * types of the details are in another package in each version of Boot, so they are known by name.
  */
 final class ServiceConnections {
-  private final List<ConnectionDetails> all;
+  private final List<ConnectionDetails> connectionDetails;
 
   /**
    * A Kafka cluster.
@@ -39,24 +39,24 @@ final class ServiceConnections {
     }
   }
 
-  ServiceConnections(List<ConnectionDetails> all) {
-    this.all = all;
+  ServiceConnections(List<ConnectionDetails> connectionDetails) {
+    this.connectionDetails = connectionDetails;
   }
 
-  Optional<Kafka> kafka() {
-    return first("KafkaConnectionDetails").map(ServiceConnections::kafka);
+  Optional<Kafka> findKafka() {
+    return findDetailsOfType("KafkaConnectionDetails").map(ServiceConnections::toKafka);
   }
 
-  Optional<Rabbit> rabbit() {
-    return first("RabbitConnectionDetails").map(ServiceConnections::rabbit);
+  Optional<Rabbit> findRabbit() {
+    return findDetailsOfType("RabbitConnectionDetails").map(ServiceConnections::toRabbit);
   }
 
   /**
    * Skips the details that Boot builds from properties, since they exist even where there is no
    * broker.
    */
-  private Optional<ConnectionDetails> first(String type) {
-    return all.stream()
+  private Optional<ConnectionDetails> findDetailsOfType(String type) {
+    return connectionDetails.stream()
         .filter(one -> !one.getClass().getSimpleName().startsWith("Properties"))
         .filter(
             one ->
@@ -65,9 +65,9 @@ final class ServiceConnections {
         .findFirst();
   }
 
-  private static Kafka kafka(Object details) {
-    Kafka producer = client(read(details, "getProducer").orElse(details));
-    Kafka consumer = client(read(details, "getConsumer").orElse(details));
+  private static Kafka toKafka(Object details) {
+    Kafka producer = readKafkaClient(invokeGetter(details, "getProducer").orElse(details));
+    Kafka consumer = readKafkaClient(invokeGetter(details, "getConsumer").orElse(details));
     if (!producer.hosts.equals(consumer.hosts) || !producer.protocol.equals(consumer.protocol)) {
       throw new IllegalStateException(
           "The service connection to Kafka has other servers or another protocol for producers than"
@@ -77,38 +77,40 @@ final class ServiceConnections {
     return producer.bundle.isPresent() ? producer : consumer;
   }
 
-  private static Kafka client(Object details) {
+  private static Kafka readKafkaClient(Object details) {
     return new Kafka(
-        list(details, "getBootstrapServers").map(String::valueOf).toList(),
-        text(details, "getSecurityProtocol"),
-        bundle(details));
+        readList(details, "getBootstrapServers").map(String::valueOf).toList(),
+        readText(details, "getSecurityProtocol"),
+        readSslBundle(details));
   }
 
-  private static Rabbit rabbit(Object details) {
+  private static Rabbit toRabbit(Object details) {
     return new Rabbit(
-        list(details, "getAddresses")
-            .map(host -> required(host, "host") + ":" + required(host, "port"))
+        readList(details, "getAddresses")
+            .map(
+                host ->
+                    invokeRequiredGetter(host, "host") + ":" + invokeRequiredGetter(host, "port"))
             .toList(),
-        text(details, "getUsername"),
-        text(details, "getPassword"),
-        text(details, "getVirtualHost"),
-        bundle(details));
+        readText(details, "getUsername"),
+        readText(details, "getPassword"),
+        readText(details, "getVirtualHost"),
+        readSslBundle(details));
   }
 
-  private static Optional<SslBundle> bundle(Object details) {
-    return read(details, "getSslBundle").map(SslBundle.class::cast);
+  private static Optional<SslBundle> readSslBundle(Object details) {
+    return invokeGetter(details, "getSslBundle").map(SslBundle.class::cast);
   }
 
-  private static Optional<String> text(Object from, String name) {
-    return read(from, name).map(Object::toString).filter(text -> !text.isEmpty());
+  private static Optional<String> readText(Object from, String name) {
+    return invokeGetter(from, name).map(Object::toString).filter(text -> !text.isEmpty());
   }
 
-  private static Stream<?> list(Object from, String name) {
-    return ((List<?>) required(from, name)).stream();
+  private static Stream<?> readList(Object from, String name) {
+    return ((List<?>) invokeRequiredGetter(from, name)).stream();
   }
 
-  private static Object required(Object from, String name) {
-    return read(from, name)
+  private static Object invokeRequiredGetter(Object from, String name) {
+    return invokeGetter(from, name)
         .orElseThrow(
             () ->
                 new IllegalStateException(
@@ -116,7 +118,7 @@ final class ServiceConnections {
                         .formatted(from.getClass().getName(), name)));
   }
 
-  private static Optional<Object> read(Object from, String name) {
+  private static Optional<Object> invokeGetter(Object from, String name) {
     Method method = ClassUtils.getMethodIfAvailable(from.getClass(), name, new Class<?>[0]);
     if (method == null) {
       return Optional.empty();

@@ -16,18 +16,18 @@ public enum SpringProject {
   /** Spring AMQP. */
   RABBITMQ("rabbitmq", "io.bowline.rabbitmq.RabbitTransportProvider");
 
-  public static final String PORTED = "bowline.ported";
+  public static final String PORTED_PROPERTY = "bowline.ported";
 
   private final String system;
-  private final String transport;
+  private final String transportClassName;
 
-  SpringProject(String system, String transport) {
+  SpringProject(String system, String transportClassName) {
     this.system = system;
-    this.transport = transport;
+    this.transportClassName = transportClassName;
   }
 
   public static boolean isPorted(Environment environment) {
-    return Binder.get(environment).bind(PORTED, Boolean.class).orElse(false);
+    return Binder.get(environment).bind(PORTED_PROPERTY, Boolean.class).orElse(false);
   }
 
   /**
@@ -46,9 +46,9 @@ public enum SpringProject {
     }
     return Optional.of(
         named
-            .or(() -> only(one -> one.system.equals(system)))
-            .or(() -> only(one -> !one.properties(environment).unused().isEmpty()))
-            .or(() -> only(one -> ClassUtils.isPresent(one.transport, null)))
+            .or(() -> findOnlyMatch(one -> one.system.equals(system)))
+            .or(() -> findOnlyMatch(one -> !one.properties(environment).unusedNames().isEmpty()))
+            .or(() -> findOnlyMatch(one -> ClassUtils.isPresent(one.transportClassName, null)))
             .orElseThrow(
                 () ->
                     new IllegalStateException(
@@ -57,7 +57,7 @@ public enum SpringProject {
                             + " rabbitmq")));
   }
 
-  private static Optional<SpringProject> only(Predicate<SpringProject> test) {
+  private static Optional<SpringProject> findOnlyMatch(Predicate<SpringProject> test) {
     List<SpringProject> found = Stream.of(values()).filter(test).toList();
     return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
   }

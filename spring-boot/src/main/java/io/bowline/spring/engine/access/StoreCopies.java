@@ -24,7 +24,7 @@ final class StoreCopies {
   private static final Logger log = LoggerFactory.getLogger(StoreCopies.class);
 
   private final String password = UUID.randomUUID().toString();
-  private final Map<Path, BiFunction<TlsStores, String, Path>> writers = new HashMap<>();
+  private final Map<Path, BiFunction<TlsStores, String, Path>> writersByFile = new HashMap<>();
 
   /**
    * Writes a copy, and returns the transport's properties for it.
@@ -33,25 +33,25 @@ final class StoreCopies {
    * @param location the property for the path
    * @param writer writes the trusted certificates or the key, with a password
    */
-  synchronized Map<String, String> add(
+  synchronized Map<String, String> writeCopy(
       String store, String location, TlsStores stores, BiFunction<TlsStores, String, Path> writer) {
     Path file = writer.apply(stores, password);
-    writers.put(file, writer);
+    writersByFile.put(file, writer);
     return Map.of(
         location, file.toString(), store + ".type", "PKCS12", store + ".password", password);
   }
 
   /** Replaces the copies whenever Boot reloads this bundle. */
-  void follow(ApplicationContext context, String bundle) {
+  void followBundleReloads(ApplicationContext context, String bundle) {
     context
         .getBean(SslBundles.class)
-        .addBundleUpdateHandler(bundle, fresh -> replace(bundle, fresh));
+        .addBundleUpdateHandler(bundle, fresh -> replaceCopies(bundle, fresh));
   }
 
-  private synchronized void replace(String name, SslBundle fresh) {
+  private synchronized void replaceCopies(String name, SslBundle fresh) {
     try {
       TlsStores stores = new TlsStores(fresh, "the SSL bundle " + name);
-      for (var copy : writers.entrySet()) {
+      for (var copy : writersByFile.entrySet()) {
         Files.move(
             copy.getValue().apply(stores, password), copy.getKey(), StandardCopyOption.ATOMIC_MOVE);
       }
@@ -65,13 +65,13 @@ final class StoreCopies {
   }
 
   synchronized void delete() {
-    for (Path file : writers.keySet()) {
+    for (Path file : writersByFile.keySet()) {
       try {
         Files.deleteIfExists(file);
       } catch (IOException e) {
         log.warn("The temporary store {} could not be deleted", file, e);
       }
     }
-    writers.clear();
+    writersByFile.clear();
   }
 }

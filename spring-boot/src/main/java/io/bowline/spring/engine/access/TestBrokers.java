@@ -20,11 +20,11 @@ final class TestBrokers {
   private TestBrokers() {}
 
   /** Returns the requested broker, or a new one if another test context uses that. */
-  static BrokerAccess unshared(BrokerAccess asked) {
+  static BrokerAccess claimOrCreateBroker(BrokerAccess asked) {
     if (!isForTestCache()) {
       return asked;
     }
-    String name = asked.parsed().hosts(0).get(0);
+    String name = asked.parseAddress().hosts(0).get(0);
     if (IN_USE.add(name)) {
       return new BrokerAccess(asked.address(), asked.properties(), () -> IN_USE.remove(name));
     }

@@ -21,19 +21,19 @@ public final class TestOutboxes implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(TestOutboxes.class);
 
   /** The longest part of a name that leaves room for a suffix, in 64 characters. */
-  private static final int KEPT = 55;
+  private static final int MAX_NAME_PREFIX_LENGTH = 55;
 
   /** The database and the outbox of each test context that is open. */
   private static final Set<List<String>> IN_USE = ConcurrentHashMap.newKeySet();
 
-  private volatile @Nullable List<String> claimed;
+  private volatile @Nullable List<String> claimedOutbox;
 
   /**
    * The configured name, unless another test context has that outbox: then a new one.
    *
    * @param database identifies it; called only for a test context
    */
-  public String unshared(BowlineProperties settings, Callable<String> database) {
+  public String claimOutboxName(BowlineProperties settings, Callable<String> database) {
     String name = Objects.requireNonNull(settings.outbox().name());
     if (!String.valueOf(settings.address()).strip().startsWith("memory:")
         || !TestBrokers.isForTestCache()) {
@@ -47,18 +47,21 @@ public final class TestOutboxes implements AutoCloseable {
       return name;
     }
     if (IN_USE.add(outbox)) {
-      claimed = outbox;
+      claimedOutbox = outbox;
       return name;
     }
     String own =
-        "%s-%.8s".formatted(name.substring(0, Math.min(name.length(), KEPT)), UUID.randomUUID());
+        "%s-%.8s"
+            .formatted(
+                name.substring(0, Math.min(name.length(), MAX_NAME_PREFIX_LENGTH)),
+                UUID.randomUUID());
     log.info("Another cached test context uses outbox {}, so this one uses {}", name, own);
     return own;
   }
 
   @Override
   public void close() {
-    List<String> outbox = claimed;
+    List<String> outbox = claimedOutbox;
     if (outbox != null) {
       IN_USE.remove(outbox);
     }

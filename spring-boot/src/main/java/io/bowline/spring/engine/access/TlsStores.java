@@ -24,30 +24,31 @@ import org.springframework.core.io.Resource;
 
 /** The trusted certificates and the key of an SSL bundle, in the forms that transports read. */
 final class TlsStores {
-  private final String origin;
-  private final List<Certificate> trusted = new ArrayList<>();
-  private final List<Certificate> chain = new ArrayList<>();
+  private final String sourceSetting;
+  private final List<Certificate> trustedCertificates = new ArrayList<>();
+  private final List<Certificate> certificateChain = new ArrayList<>();
   private @Nullable Key key;
 
   /**
    * Reads a bundle.
    *
-   * @param origin the setting that it comes from, for errors
+   * @param sourceSetting the setting that it comes from, for errors
    */
-  TlsStores(SslBundle bundle, String origin) {
-    this.origin = origin;
+  TlsStores(SslBundle bundle, String sourceSetting) {
+    this.sourceSetting = sourceSetting;
     if (!bundle.getManagers().getClass().getSimpleName().equals("DefaultSslManagerBundle")) {
-      throw refused("it has key or trust managers of its own. Use a bundle of stores", null);
+      throw tlsSettingsError(
+          "it has key or trust managers of its own. Use a bundle of stores", null);
     }
     try {
       readTrusted(bundle.getStores().getTrustStore());
       readKey(bundle);
     } catch (GeneralSecurityException e) {
-      throw refused("its stores cannot be read. Check their types and passwords", e);
+      throw tlsSettingsError("its stores cannot be read. Check their types and passwords", e);
     }
   }
 
-  static SslBundle bundle(ApplicationContext context, String property, String name) {
+  static SslBundle requireBundle(ApplicationContext context, String property, String name) {
     SslBundles bundles = context.getBeanProvider(SslBundles.class).getIfAvailable();
     if (bundles == null) {
       throw new IllegalStateException(
@@ -58,7 +59,8 @@ final class TlsStores {
   }
 
   /** The store that a property names: as Spring finds a resource, or else as a path. */
-  static Resource resource(ApplicationContext context, String property, String location) {
+  static Resource requireStoreResource(
+      ApplicationContext context, String property, String location) {
     Resource found = context.getResource(location);
     found = found.exists() ? found : new FileSystemResource(location);
     if (!found.exists()) {
@@ -73,10 +75,11 @@ final class TlsStores {
       return;
     }
     for (String alias : Collections.list(store.aliases())) {
-      Optional.ofNullable(store.getCertificate(alias)).ifPresent(trusted::add);
+      Optional.ofNullable(store.getCertificate(alias)).ifPresent(trustedCertificates::add);
     }
-    if (trusted.isEmpty()) { // otherwise the JVM's authorities would be trusted
-      throw refused("its trust store has no certificate. Check its file and password", null);
+    if (trustedCertificates.isEmpty()) { // otherwise the JVM's authorities would be trusted
+      throw tlsSettingsError(
+          "its trust store has no certificate. Check its file and password", null);
     }
   }
 
@@ -96,7 +99,7 @@ final class TlsStores {
       return; // Java's own key manager also accepts a store without a key
     }
     if (aliases.size() != 1) {
-      throw refused("it does not name one key. Use a bundle whose key.alias does", null);
+      throw tlsSettingsError("it does not name one key. Use a bundle whose key.alias does", null);
     }
     String password =
         Optional.ofNullable(bundle.getKey().getPassword())
@@ -104,15 +107,16 @@ final class TlsStores {
             .orElse("");
     Key found = store.getKey(aliases.get(0), password.toCharArray());
     if (found.getEncoded() == null) {
-      throw refused("its key cannot leave its store. Use a key in a PEM or PKCS12 file", null);
+      throw tlsSettingsError(
+          "its key cannot leave its store. Use a key in a PEM or PKCS12 file", null);
     }
     key = found;
-    chain.addAll(List.of(store.getCertificateChain(aliases.get(0))));
+    certificateChain.addAll(List.of(store.getCertificateChain(aliases.get(0))));
   }
 
   /** Without trusted certificates in the bundle, the JVM's authorities are trusted. */
-  boolean hasTrusted() {
-    return !trusted.isEmpty();
+  boolean hasTrustedCertificates() {
+    return !trustedCertificates.isEmpty();
   }
 
   boolean hasKey() {
@@ -120,31 +124,31 @@ final class TlsStores {
   }
 
   String trustedPem() {
-    return pem(trusted);
+    return toPem(trustedCertificates);
   }
 
   String chainPem() {
-    return pem(chain);
+    return toPem(certificateChain);
   }
 
   /** The private key in PEM form, which is a secret; empty if there is no key. */
   String keyPem() {
-    return key == null ? "" : pem("PRIVATE KEY", key.getEncoded());
+    return key == null ? "" : toPem("PRIVATE KEY", key.getEncoded());
   }
 
-  private String pem(List<Certificate> certificates) {
+  private String toPem(List<Certificate> certificates) {
     StringBuilder text = new StringBuilder();
     try {
       for (Certificate certificate : certificates) {
-        text.append(pem("CERTIFICATE", certificate.getEncoded()));
+        text.append(toPem("CERTIFICATE", certificate.getEncoded()));
       }
     } catch (CertificateEncodingException e) {
-      throw refused("a certificate cannot be encoded. Check its stores", e);
+      throw tlsSettingsError("a certificate cannot be encoded. Check its stores", e);
     }
     return text.toString();
   }
 
-  private static String pem(String kind, byte[] bytes) {
+  private static String toPem(String kind, byte[] bytes) {
     return "-----BEGIN "
         + kind
         + "-----\n"
@@ -156,23 +160,24 @@ final class TlsStores {
 
   /** Writes the trusted certificates to a temporary PKCS12 file that only this user can read. */
   Path writeTrusted(String password) {
-    return write(password, false);
+    return writeTemporaryStore(password, false);
   }
 
   /** Writes the key and its chain to a PKCS12 file, and returns its path. */
   Path writeKey(String password) {
-    return write(password, true);
+    return writeTemporaryStore(password, true);
   }
 
-  private Path write(String password, boolean ofKey) {
+  private Path writeTemporaryStore(String password, boolean ofKey) {
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
       if (ofKey) {
-        store.setKeyEntry("key", key, password.toCharArray(), chain.toArray(Certificate[]::new));
+        store.setKeyEntry(
+            "key", key, password.toCharArray(), certificateChain.toArray(Certificate[]::new));
       } else {
-        for (int i = 0; i < trusted.size(); i++) {
-          store.setCertificateEntry("trusted-" + i, trusted.get(i));
+        for (int i = 0; i < trustedCertificates.size(); i++) {
+          store.setCertificateEntry("trusted-" + i, trustedCertificates.get(i));
         }
       }
       Path file = Files.createTempFile("bowline-", ".p12");
@@ -182,12 +187,12 @@ final class TlsStores {
       }
       return file;
     } catch (IOException | GeneralSecurityException e) {
-      throw refused("no temporary copy can be written. Make java.io.tmpdir writable", e);
+      throw tlsSettingsError("no temporary copy can be written. Make java.io.tmpdir writable", e);
     }
   }
 
-  private IllegalStateException refused(String why, @Nullable Throwable cause) {
+  private IllegalStateException tlsSettingsError(String why, @Nullable Throwable cause) {
     return new IllegalStateException(
-        "Bowline cannot use the TLS settings of " + origin + ": " + why, cause);
+        "Bowline cannot use the TLS settings of " + sourceSetting + ": " + why, cause);
   }
 }

@@ -18,7 +18,7 @@ public final class ApplicationMappers {
    *
    * @throws IllegalStateException if there are several
    */
-  public static <T> Optional<T> chosen(ObjectProvider<T> mappers, Predicate<T> isJson) {
+  public static <T> Optional<T> chooseMapper(ObjectProvider<T> mappers, Predicate<T> isJson) {
     T primary = mappers.getIfUnique();
     if (primary != null && isJson.test(primary)) {
       return Optional.of(primary);

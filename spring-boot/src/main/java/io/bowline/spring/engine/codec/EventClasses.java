@@ -30,21 +30,22 @@ public final class EventClasses {
   /** The name of the property in JSON or XML. */
   private static final Pattern SOURCE_PROPERTY = Pattern.compile("(?i)\"source\" *:|<source[ >]");
 
-  private final Function<DeclaredEvent, String> resolver;
+  private final Function<DeclaredEvent, String> topicResolver;
   private final Function<String, CompletableFuture<?>> topicCreator;
-  private final Map<DeclaredEvent, String> topics = new ConcurrentHashMap<>();
-  private final Map<String, Map<String, Class<?>>> byTopicAndName = new ConcurrentHashMap<>();
+  private final Map<DeclaredEvent, String> topicsByEvent = new ConcurrentHashMap<>();
+  private final Map<String, Map<String, Class<?>>> classesByTopicAndName =
+      new ConcurrentHashMap<>();
 
   /**
    * Creates a registry that has no event class yet.
    *
-   * @param resolver returns the topic of an event, without placeholders
+   * @param topicResolver returns the topic of an event, without placeholders
    * @param topicCreator gets the topic of each event before that is sent
    */
   public EventClasses(
-      Function<DeclaredEvent, String> resolver,
+      Function<DeclaredEvent, String> topicResolver,
       Function<String, CompletableFuture<?>> topicCreator) {
-    this.resolver = resolver;
+    this.topicResolver = topicResolver;
     this.topicCreator = topicCreator;
   }
 
@@ -60,7 +61,7 @@ public final class EventClasses {
 
   /** The topic of an event, whose class is {@linkplain #register registered} at its first use. */
   public String topicOf(DeclaredEvent event) {
-    return topics.computeIfAbsent(event, this::checkAndResolve);
+    return topicsByEvent.computeIfAbsent(event, this::checkAndResolve);
   }
 
   /**
@@ -83,24 +84,25 @@ public final class EventClasses {
 
   /** The topic of an event, without a check of its class. */
   public String resolveTopic(DeclaredEvent event) {
-    String known = topics.get(event);
-    return known == null ? resolver.apply(event) : known;
+    String known = topicsByEvent.get(event);
+    return known == null ? topicResolver.apply(event) : known;
   }
 
   public Set<String> topics() {
-    return new TreeSet<>(topics.values());
+    return new TreeSet<>(topicsByEvent.values());
   }
 
   private String checkAndResolve(DeclaredEvent event) {
 
-    String topic = resolver.apply(event);
-    event.addClassesTo(byTopicAndName.computeIfAbsent(topic, any -> new ConcurrentHashMap<>()));
-    if (!event.name().isEmpty() && event.type().getTypeParameters().length > 0) {
+    String topic = topicResolver.apply(event);
+    event.addClassesTo(
+        classesByTopicAndName.computeIfAbsent(topic, any -> new ConcurrentHashMap<>()));
+    if (!event.typeName().isEmpty() && event.type().getTypeParameters().length > 0) {
       log.warn(
           "{} has type parameters, but all its messages have the type {}, so receivers cannot"
               + " distinguish their contents. Declare a class for each event",
           event.type().getName(),
-          event.name());
+          event.typeName());
     }
     return topic;
   }
@@ -111,7 +113,7 @@ public final class EventClasses {
         && DeclaredEvent.of(type).isPresent()
         && SOURCE_PROPERTY.matcher(new String(written.body(), StandardCharsets.ISO_8859_1)).find()
         && !hidesSource(type)) {
-      throw DeclaredEvent.refuse(
+      throw DeclaredEvent.declarationError(
           type,
           "the bean that is its source would be sent too: do not extend ApplicationEvent, or add"
               + " @JsonIgnoreProperties(\"source\")");
@@ -142,7 +144,7 @@ public final class EventClasses {
    */
   public void requireClass(Received message, Class<?> read) {
     Class<?> meant =
-        byTopicAndName
+        classesByTopicAndName
             .getOrDefault(message.originalTopic(), Map.of())
             .get(message.type().orElse(""));
     if (meant != null && !read.isAssignableFrom(meant)) {

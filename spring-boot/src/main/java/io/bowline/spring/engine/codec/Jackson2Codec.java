@@ -34,19 +34,20 @@ import org.springframework.util.ClassUtils;
  * show nothing of the body. Thread-safe.
  */
 public final class Jackson2Codec implements Codec<Object> {
-  private static final String BOOT_3_SETTINGS =
+  private static final String BOOT_3_SETTINGS_CLASS =
       "org.springframework.boot.autoconfigure.jackson.JacksonProperties";
 
   private final ObjectMapper mapper;
   private final JavaType type;
   private final ObjectReader reader;
-  private final Jackson2EventCheck events;
+  private final Jackson2EventCheck eventCheck;
 
   public Jackson2Codec(ObjectMapper mapper, Type type, Environment environment) {
     this.type = mapper.constructType(type);
     this.mapper =
-        Jackson2TimeUnitCheck.addedTo(mapper, Jackson2EventCheck.module(this.type.getRawClass()));
-    this.events = new Jackson2EventCheck(mapper);
+        Jackson2TimeUnitCheck.copyWithChecks(
+            mapper, Jackson2EventCheck.module(this.type.getRawClass()));
+    this.eventCheck = new Jackson2EventCheck(mapper);
     ObjectReader usual = this.mapper.readerFor(this.type);
     // A declared event fails on a missing number, as with Jackson 3. Other classes have always
     // got 0 for one.
@@ -82,21 +83,22 @@ public final class Jackson2Codec implements Codec<Object> {
   }
 
   /** The application's mapper; if it has none, one as Boot would create it. */
-  public static ObjectMapper mapper(ListableBeanFactory beans, Environment environment) {
-    return ApplicationMappers.chosen(
+  public static ObjectMapper findOrCreateMapper(
+      ListableBeanFactory beans, Environment environment) {
+    return ApplicationMappers.chooseMapper(
             beans.getBeanProvider(ObjectMapper.class),
             mapper -> JsonFactory.FORMAT_NAME_JSON.equals(mapper.getFactory().getFormatName()))
-        .orElseGet(() -> created(beans, environment));
+        .orElseGet(() -> createMapper(beans, environment));
   }
 
-  private static ObjectMapper created(ListableBeanFactory beans, Environment environment) {
+  private static ObjectMapper createMapper(ListableBeanFactory beans, Environment environment) {
     JsonMapper.Builder mapper =
         JsonMapper.builder()
-            .addModules(modules(beans))
+            .addModules(findModules(beans))
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
             .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
-    if (ClassUtils.isPresent(BOOT_3_SETTINGS, Jackson2Codec.class.getClassLoader())) {
+    if (ClassUtils.isPresent(BOOT_3_SETTINGS_CLASS, Jackson2Codec.class.getClassLoader())) {
       Jackson2Settings.apply(environment, mapper);
     } else {
       ApplicationMappers.requireNoSettings(environment);
@@ -105,7 +107,7 @@ public final class Jackson2Codec implements Codec<Object> {
   }
 
   /** The Jackson modules of the class path that no bean replaces, followed by the beans. */
-  private static List<Module> modules(ListableBeanFactory beans) {
+  private static List<Module> findModules(ListableBeanFactory beans) {
     List<Module> own = beans.getBeanProvider(Module.class).orderedStream().toList();
     Stream<Module> found =
         ObjectMapper.findModules().stream()
@@ -131,7 +133,10 @@ public final class Jackson2Codec implements Codec<Object> {
         throw refused;
       }
       throw new IllegalArgumentException(
-          "A value of " + type.toCanonical() + " cannot be written as JSON: " + kind(failure));
+          "A value of "
+              + type.toCanonical()
+              + " cannot be written as JSON: "
+              + describeProblem(failure));
     }
   }
 
@@ -144,23 +149,23 @@ public final class Jackson2Codec implements Codec<Object> {
       throw new IllegalStateException(
           "Jackson cannot create a " + type.toCanonical() + " as the type is defined");
     } catch (JsonProcessingException failure) {
-      throw new Undecodable(message, no() + kind(failure));
+      throw new Undecodable(message, messagePrefix() + describeProblem(failure));
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible); // reading a byte array cannot fail
     }
     if (value == null) {
-      throw new Undecodable(message, no() + "it is null");
+      throw new Undecodable(message, messagePrefix() + "it is null");
     }
-    events.requireKey(message, value);
+    eventCheck.requireKey(message, value);
     return value;
   }
 
-  private String no() {
+  private String messagePrefix() {
     return "no " + type.toCanonical() + ": ";
   }
 
   /** Describes a failure without Jackson's own message, which may quote values. */
-  private static String kind(JsonProcessingException failure) {
+  private static String describeProblem(JsonProcessingException failure) {
     JsonLocation at = failure.getLocation();
     boolean ours = failure instanceof Jackson2TimeUnitCheck.WrongUnit;
     if (failure instanceof MismatchedInputException mismatched

@@ -35,7 +35,7 @@ final class Jackson2EventCheck {
   private final ObjectMapper mapper;
 
   /** The fields of each event class of which a value was read without its key. */
-  private final Map<Class<?>, EventFields> fields = new ConcurrentHashMap<>();
+  private final Map<Class<?>, EventFields> fieldsByClass = new ConcurrentHashMap<>();
 
   Jackson2EventCheck(ObjectMapper mapper) {
     this.mapper = mapper;
@@ -44,7 +44,8 @@ final class Jackson2EventCheck {
   /** Checks what a codec for this class writes. A class that is only read needs no getters. */
   static SimpleModule module(Class<?> root) {
     SimpleModule module = new SimpleModule("bowline-events");
-    module.setSerializerModifier(new Writing(DeclaredEvent.within(root).findAny().isPresent()));
+    module.setSerializerModifier(
+        new Writing(DeclaredEvent.allInHierarchy(root).findAny().isPresent()));
     return module;
   }
 
@@ -53,12 +54,12 @@ final class Jackson2EventCheck {
         message,
         value,
         key ->
-            fields
-                .computeIfAbsent(value.getClass(), this::introspect)
+            fieldsByClass
+                .computeIfAbsent(value.getClass(), this::introspectFields)
                 .expectsKey(message, value, key));
   }
 
-  private EventFields introspect(Class<?> type) {
+  private EventFields introspectFields(Class<?> type) {
     return fieldsOf(
         mapper.getSerializationConfig(),
         mapper.getSerializationConfig().introspect(mapper.constructType(type)));
@@ -116,7 +117,7 @@ final class Jackson2EventCheck {
           (found instanceof BeanSerializerBase || found instanceof UnknownSerializer)
               && (inEvent || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent())
               && bean.findAnyGetter() == null;
-      Optional<String> loss = checked ? fieldsOf(config, bean).findLoss() : Optional.empty();
+      Optional<String> loss = checked ? fieldsOf(config, bean).findDataLoss() : Optional.empty();
       return loss.isPresent() ? new Refusing(loss.get()) : found;
     }
   }

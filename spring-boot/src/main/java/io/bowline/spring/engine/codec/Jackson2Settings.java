@@ -24,13 +24,13 @@ final class Jackson2Settings {
   static void apply(Environment environment, JsonMapper.Builder mapper) {
     JacksonProperties settings =
         Binder.get(environment).bindOrCreate("spring.jackson", JacksonProperties.class);
-    features(settings, mapper);
+    applyFeatures(settings, mapper);
     if (settings.getDefaultPropertyInclusion() != null) {
       JsonInclude.Include included = settings.getDefaultPropertyInclusion();
       mapper.defaultPropertyInclusion(JsonInclude.Value.construct(included, included));
     }
     if (settings.getPropertyNamingStrategy() != null) {
-      mapper.propertyNamingStrategy(naming(settings.getPropertyNamingStrategy()));
+      mapper.propertyNamingStrategy(toNamingStrategy(settings.getPropertyNamingStrategy()));
     }
     if (settings.getConstructorDetector() != null) {
       mapper.constructorDetector(
@@ -41,10 +41,10 @@ final class Jackson2Settings {
             case EXPLICIT_ONLY -> ConstructorDetector.EXPLICIT_ONLY;
           });
     }
-    times(settings, mapper);
+    applyTimeSettings(settings, mapper);
   }
 
-  private static void features(JacksonProperties settings, JsonMapper.Builder mapper) {
+  private static void applyFeatures(JacksonProperties settings, JsonMapper.Builder mapper) {
     settings.getVisibility().forEach(mapper::visibility);
     settings.getSerialization().forEach(mapper::configure);
     settings.getDeserialization().forEach(mapper::configure);
@@ -55,9 +55,9 @@ final class Jackson2Settings {
     settings.getDatatype().getJsonNode().forEach(mapper::configure);
   }
 
-  private static void times(JacksonProperties settings, JsonMapper.Builder mapper) {
+  private static void applyTimeSettings(JacksonProperties settings, JsonMapper.Builder mapper) {
     if (settings.getDateFormat() != null) {
-      mapper.defaultDateFormat(dates(settings.getDateFormat()));
+      mapper.defaultDateFormat(toDateFormat(settings.getDateFormat()));
     }
     if (settings.getTimeZone() != null) {
       mapper.defaultTimeZone(settings.getTimeZone());
@@ -70,18 +70,18 @@ final class Jackson2Settings {
     }
   }
 
-  private static DateFormat dates(String classOrPattern) {
+  private static DateFormat toDateFormat(String classOrPattern) {
     if (ClassUtils.isPresent(classOrPattern, null)) {
-      return instance(classOrPattern, DateFormat.class);
+      return instantiateClass(classOrPattern, DateFormat.class);
     }
     DateFormat format = new SimpleDateFormat(classOrPattern);
     format.setTimeZone(TimeZone.getTimeZone("UTC")); // UTC is Jackson's default
     return format;
   }
 
-  private static PropertyNamingStrategy naming(String classOrConstant) {
+  private static PropertyNamingStrategy toNamingStrategy(String classOrConstant) {
     if (ClassUtils.isPresent(classOrConstant, null)) {
-      return instance(classOrConstant, PropertyNamingStrategy.class);
+      return instantiateClass(classOrConstant, PropertyNamingStrategy.class);
     }
     Field constant = ReflectionUtils.findField(PropertyNamingStrategies.class, classOrConstant);
     if (constant != null
@@ -93,7 +93,7 @@ final class Jackson2Settings {
             .formatted(classOrConstant));
   }
 
-  private static <T> T instance(String name, Class<T> type) {
+  private static <T> T instantiateClass(String name, Class<T> type) {
     return BeanUtils.instantiateClass(ClassUtils.resolveClassName(name, null), type);
   }
 }

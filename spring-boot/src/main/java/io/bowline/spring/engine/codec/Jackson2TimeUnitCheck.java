@@ -33,7 +33,7 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
   /**
    * A copy of the mapper with this check and that of events; the application's own is unchanged.
    */
-  static ObjectMapper addedTo(ObjectMapper mapper, SimpleModule eventCheck) {
+  static ObjectMapper copyWithChecks(ObjectMapper mapper, SimpleModule eventCheck) {
     ObjectMapper copy;
     try {
       copy = mapper.copy();
@@ -78,14 +78,14 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
       @Override
       public @Nullable Object deserializeKey(String key, DeserializationContext context)
           throws IOException {
-        return checked(context.getParser(), key, found.deserializeKey(key, context));
+        return requireRightUnit(context.getParser(), key, found.deserializeKey(key, context));
       }
     };
   }
 
-  private static @Nullable Object checked(JsonParser parser, String text, @Nullable Object time)
-      throws WrongUnit {
-    Optional<String> problem = EpochNumbers.misreading(text, time);
+  private static @Nullable Object requireRightUnit(
+      JsonParser parser, String text, @Nullable Object time) throws WrongUnit {
+    Optional<String> problem = EpochNumbers.findUnitError(text, time);
     if (problem.isPresent()) {
       throw new WrongUnit(parser, problem.get());
     }
@@ -110,7 +110,7 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
       JsonToken token = parser.currentToken();
       String text = token != null && token.isScalarValue() ? parser.getText() : "";
       try {
-        return checked(parser, text, super.deserialize(parser, context));
+        return requireRightUnit(parser, text, super.deserialize(parser, context));
       } catch (DateTimeException | ArithmeticException tooLarge) {
         throw new WrongUnit(parser, "a time that is out of range");
       }

@@ -14,14 +14,14 @@ import tools.jackson.databind.json.JsonMapper;
 /**
  * Values as JSON by a mapper of Jackson 3, which is not needed before the first value.
  *
- * @param classes that of the application, which the thread of the first value may not have
+ * @param classLoader that of the application, which the thread of the first value may not have
  */
-public record Jackson3Codecs(Supplier<JsonMapper> mapper, @Nullable ClassLoader classes)
+public record Jackson3Codecs(Supplier<JsonMapper> mapper, @Nullable ClassLoader classLoader)
     implements ValueCodecs {
 
   @Override
   public Codec<?> of(Type type) {
-    if (!ClassUtils.isPresent("io.bowline.codec.jackson.JacksonCodec", classes)) {
+    if (!ClassUtils.isPresent("io.bowline.codec.jackson.JacksonCodec", classLoader)) {
       throw new IllegalStateException(
           "JSON of %s needs bowline-codec-jackson, which the starter depends on: do not exclude it"
               .formatted(type.getTypeName()));

@@ -26,7 +26,7 @@ public final class KeyFormat implements AutoCloseable {
   private final @Nullable Codec<Object> reader;
 
   /** The class of keys that the serializer takes. */
-  private final Class<?> written;
+  private final Class<?> serializerKeyType;
 
   /**
    * Creates the serializers.
@@ -42,12 +42,13 @@ public final class KeyFormat implements AutoCloseable {
         Objects.requireNonNullElse(
                 own.deserializer(), consumer.getOrDefault("key.deserializer", ""))
             .strip();
-    this.writer = codec("serializer", serializer, producer, own);
-    this.reader = codec("deserializer", deserializer, consumer, own);
-    this.written = writer == null || serializer.isEmpty() ? Object.class : takenBy(serializer);
+    this.writer = createCodec("serializer", serializer, producer, own);
+    this.reader = createCodec("deserializer", deserializer, consumer, own);
+    this.serializerKeyType =
+        writer == null || serializer.isEmpty() ? Object.class : keyTypeOf(serializer);
   }
 
-  private static @Nullable Codec<Object> codec(
+  private static @Nullable Codec<Object> createCodec(
       String kind, String named, Map<String, String> client, KeyProperties own) {
     Map<String, String> settings = new HashMap<>(client);
     settings.putAll(own.properties());
@@ -55,7 +56,7 @@ public final class KeyFormat implements AutoCloseable {
     return NamedSerializer.of("key", kind, settings);
   }
 
-  private static Class<?> takenBy(String serializer) {
+  private static Class<?> keyTypeOf(String serializer) {
     return Arrays.stream(ClassUtils.resolveClassName(serializer, null).getMethods())
         .filter(
             one ->
@@ -72,13 +73,13 @@ public final class KeyFormat implements AutoCloseable {
    *
    * @throws IllegalArgumentException if the key cannot be written
    */
-  Message to(String topic, @Nullable Object key) {
+  Message newKeyedMessage(String topic, @Nullable Object key) {
     Message message = Message.to(topic);
     if (key == null) {
       return message;
     }
     if (writer != null) {
-      return writer.write(converted(topic, key), message);
+      return writer.write(convertNumericKey(topic, key), message);
     }
     if (key instanceof byte[] bytes) {
       return message.binaryKey(bytes);
@@ -96,24 +97,24 @@ public final class KeyFormat implements AutoCloseable {
    *
    * @throws IllegalArgumentException if the key is null, or cannot be written
    */
-  Message to(String topic, DeclaredEvent declared, Object event) {
-    return writer == null || written == String.class
-        ? declared.address(topic, event)
-        : to(topic, declared.keyOf(event).orElse(null));
+  Message newKeyedMessage(String topic, DeclaredEvent declared, Object event) {
+    return writer == null || serializerKeyType == String.class
+        ? declared.newKeyedMessage(topic, event)
+        : newKeyedMessage(topic, declared.keyOf(event).orElse(null));
   }
 
   /** Converts a key for a serializer of numbers, so that 42, 42L and "42" are one key. */
-  private Object converted(String topic, Object key) {
+  private Object convertNumericKey(String topic, Object key) {
     try {
-      return Number.class.isAssignableFrom(written)
+      return Number.class.isAssignableFrom(serializerKeyType)
           ? Optional.<Object>ofNullable(
-                  DefaultConversionService.getSharedInstance().convert(key, written))
+                  DefaultConversionService.getSharedInstance().convert(key, serializerKeyType))
               .orElse(key)
           : key;
     } catch (ConversionException quotesTheKey) {
       throw new IllegalArgumentException(
           "The key for topic %s is no %s, which its serializer takes. To send it as text, use Message.to(topic).key(text)"
-              .formatted(topic, written.getSimpleName()));
+              .formatted(topic, serializerKeyType.getSimpleName()));
     }
   }
 

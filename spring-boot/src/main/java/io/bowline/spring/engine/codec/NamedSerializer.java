@@ -14,7 +14,8 @@ import org.springframework.util.StringUtils;
  * codec.
  */
 public final class NamedSerializer {
-  private static final String OF_KAFKA = "org.apache.kafka.common.serialization.";
+  private static final String KAFKA_SERIALIZATION_PACKAGE =
+      "org.apache.kafka.common.serialization.";
 
   private NamedSerializer() {}
 
@@ -28,7 +29,7 @@ public final class NamedSerializer {
    */
   public static @Nullable Codec<Object> of(String part, String kind, Map<String, String> client) {
     String setting = part + "." + kind;
-    String ofText = OF_KAFKA + "String" + StringUtils.capitalize(kind);
+    String ofText = KAFKA_SERIALIZATION_PACKAGE + "String" + StringUtils.capitalize(kind);
     String given = client.getOrDefault(setting, "").strip();
     String named = given.isEmpty() ? ofText : given;
     if (named.equals(ofText)

@@ -14,8 +14,8 @@ import org.springframework.util.ClassUtils;
 
 /** Reads and writes values of all types with one of Kafka's serializers. Thread-safe. */
 public final class SerializerCodecs implements ValueCodecs, AutoCloseable {
-  private final KafkaCodec<Object> shared;
-  private final boolean reads;
+  private final KafkaCodec<Object> sharedCodec;
+  private final boolean hasDeserializer;
 
   /**
    * Creates and configures the serializers.
@@ -28,22 +28,22 @@ public final class SerializerCodecs implements ValueCodecs, AutoCloseable {
           "bowline.values names a serializer or deserializer: add the dependency"
               + " bowline-codec-kafka");
     }
-    this.shared = KafkaCodec.configured(settings.ofClient());
-    this.reads = settings.deserializer() != null;
+    this.sharedCodec = KafkaCodec.configured(settings.ofClient());
+    this.hasDeserializer = settings.deserializer() != null;
   }
 
-  public boolean reads() {
-    return reads;
+  public boolean hasDeserializer() {
+    return hasDeserializer;
   }
 
   @Override
   public Codec<?> of(Type type) {
-    return new Checked(shared, ResolvableType.forType(type).toClass());
+    return new Checked(sharedCodec, ResolvableType.forType(type).toClass());
   }
 
   @Override
   public void close() {
-    shared.close();
+    sharedCodec.close();
   }
 
   /** A deserializer chooses the class of a value by the message, not by the listener. */

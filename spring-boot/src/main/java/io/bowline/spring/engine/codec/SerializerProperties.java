@@ -32,7 +32,7 @@ public record SerializerProperties(
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
       BootProperties set = new BootProperties(context.getEnvironment(), PREFIX);
-      return set.text("serializer").or(() -> set.text("deserializer")).isPresent();
+      return set.readText("serializer").or(() -> set.readText("deserializer")).isPresent();
     }
   }
 

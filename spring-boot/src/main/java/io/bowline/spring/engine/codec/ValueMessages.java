@@ -24,14 +24,14 @@ import org.springframework.util.function.SingletonSupplier;
 /** Writes values into messages and reads them back, with the application's mapper. Thread-safe. */
 public final class ValueMessages {
   private final ObjectProvider<ValueCodecs> codecs;
-  private final KeyFormat keys;
+  private final KeyFormat keyFormat;
   private final Supplier<Boolean> convertsText;
 
   /** A codec is kept for each class that was sent, since creating one copies the mapper. */
-  private final Map<Class<?>, Codec<Object>> known = new ConcurrentHashMap<>();
+  private final Map<Class<?>, Codec<Object>> writeCodecsByClass = new ConcurrentHashMap<>();
 
   /** The codecs of the classes that a test has read. */
-  private final Map<Class<?>, Codec<Object>> read = new ConcurrentHashMap<>();
+  private final Map<Class<?>, Codec<Object>> readCodecsByClass = new ConcurrentHashMap<>();
 
   private final EventClasses events;
 
@@ -46,16 +46,17 @@ public final class ValueMessages {
         new EventClasses(DeclaredEvent::topic, CompletableFuture::completedFuture));
   }
 
-  public ValueMessages(ObjectProvider<ValueCodecs> codecs, KeyFormat keys, EventClasses events) {
+  public ValueMessages(
+      ObjectProvider<ValueCodecs> codecs, KeyFormat keyFormat, EventClasses events) {
     this.events = events;
-    this.keys = keys;
+    this.keyFormat = keyFormat;
     this.codecs = codecs;
     this.convertsText = SingletonSupplier.of(() -> codecs.getIfUnique() instanceof ConvertsText);
   }
 
   /** A message with this key, or without one for null. */
-  public Message to(String topic, @Nullable Object key) {
-    return keys.to(topic, key);
+  public Message newKeyedMessage(String topic, @Nullable Object key) {
+    return keyFormat.newKeyedMessage(topic, key);
   }
 
   /**
@@ -63,11 +64,14 @@ public final class ValueMessages {
    *
    * @throws IllegalArgumentException if it has none, its key is null, or it cannot be written
    */
-  public Message of(Object event) {
+  public Message toEventMessage(Object event) {
     return toMessage(event, false);
   }
 
-  /** As {@link #of}, and waits for the creation of its topic, since no relay repeats the send. */
+  /**
+   * As {@link #toEventMessage}, and waits for the creation of its topic, since no relay repeats the
+   * send.
+   */
   public Message forImmediateSend(Object event) {
     return toMessage(event, true);
   }
@@ -75,12 +79,14 @@ public final class ValueMessages {
   private Message toMessage(Object event, boolean awaitsTopic) {
     Objects.requireNonNull(event, "The event is null");
     DeclaredEvent declared = DeclaredEvent.require(event);
-    return with(keys.to(events.prepareTopic(declared, awaitsTopic), declared, event), event);
+    return withSerializedBody(
+        keyFormat.newKeyedMessage(events.prepareTopic(declared, awaitsTopic), declared, event),
+        event);
   }
 
   /** These codecs and keys, with the events of an application. */
-  public ValueMessages forEvents(EventClasses others) {
-    return others.equals(events) ? this : new ValueMessages(codecs, keys, others);
+  public ValueMessages withEventClasses(EventClasses others) {
+    return others.equals(events) ? this : new ValueMessages(codecs, keyFormat, others);
   }
 
   /**
@@ -91,14 +97,15 @@ public final class ValueMessages {
    * @throws IllegalArgumentException if the value is a message, or cannot be written
    * @throws IllegalStateException if the application has nothing to write it
    */
-  public Message with(Message message, Object value) {
+  public Message withSerializedBody(Message message, Object value) {
     Objects.requireNonNull(
         value,
         () ->
             "The value for topic %s is null. For an empty body, pass a Message without a value"
                 .formatted(message.topic()));
     if ((value instanceof String || value instanceof byte[]) && convertsText.get()) {
-      return message.body(value, known.computeIfAbsent(value.getClass(), this::codec));
+      return message.body(
+          value, writeCodecsByClass.computeIfAbsent(value.getClass(), this::createCodec));
     }
     if (value instanceof String text) {
       return message.text(text);
@@ -114,7 +121,8 @@ public final class ValueMessages {
     // The headers that a copy has from its original describe another body.
     Map<String, String> own =
         message.raw().map(raw -> raw.rest(message.headers())).orElse(message.headers());
-    Message written = message.body(value, known.computeIfAbsent(type, this::codec));
+    Message written =
+        message.body(value, writeCodecsByClass.computeIfAbsent(type, this::createCodec));
     EventClasses.requireNoSource(type, written);
     String contentType = own.get(Codec.CONTENT_TYPE);
     if (contentType != null) {
@@ -127,7 +135,7 @@ public final class ValueMessages {
           afterCodec.isPresent() && !afterCodec.equals(typeIn(message.headers()));
       // Body() has set a declared type.
       boolean declared = DeclaredEvent.of(type).isPresent();
-      return hasName(type) && !namedByCodec && !declared
+      return hasMeaningfulName(type) && !namedByCodec && !declared
           ? written.type(type.getSimpleName())
           : written;
     }
@@ -135,15 +143,15 @@ public final class ValueMessages {
   }
 
   /** The value of a message; empty if its type names a written class that is not of this type. */
-  public <T> Optional<T> read(Received message, Class<T> type) {
+  public <T> Optional<T> readValue(Received message, Class<T> type) {
     if ((type == String.class || type == byte[].class) && !convertsText.get()) {
       return Optional.of(type.cast(type == String.class ? message.text() : message.body()));
     }
     String name = message.type().orElse(null);
     List<Class<?>> named =
-        Stream.of(List.<Class<?>>of(type), subclasses(type), known.keySet())
+        Stream.of(List.<Class<?>>of(type), declaredClassesOf(type), writeCodecsByClass.keySet())
             .<Class<?>>flatMap(Collection::stream)
-            .filter(one -> name != null && isNamed(one, name))
+            .filter(one -> name != null && hasTypeName(one, name))
             .toList();
     if (named.isEmpty() && DeclaredEvent.of(type).isPresent() && name != null) {
       return Optional.empty();
@@ -152,16 +160,18 @@ public final class ValueMessages {
     return candidates
         .filter(type::isAssignableFrom)
         .findFirst()
-        .map(one -> type.cast(message.body(read.computeIfAbsent(one, this::codec))));
+        .map(
+            one ->
+                type.cast(message.body(readCodecsByClass.computeIfAbsent(one, this::createCodec))));
   }
 
-  private static Collection<Class<?>> subclasses(Class<?> type) {
-    return DeclaredEvent.of(type).map(one -> one.classes().values()).orElse(List.of());
+  private static Collection<Class<?>> declaredClassesOf(Class<?> type) {
+    return DeclaredEvent.of(type).map(one -> one.classesByTypeName().values()).orElse(List.of());
   }
 
-  private static boolean isNamed(Class<?> type, String name) {
+  private static boolean hasTypeName(Class<?> type, String name) {
     return DeclaredEvent.of(type)
-        .map(declared -> type.equals(declared.classes().get(name)))
+        .map(declared -> type.equals(declared.classesByTypeName().get(name)))
         .orElseGet(() -> type.getSimpleName().equals(name));
   }
 
@@ -181,13 +191,13 @@ public final class ValueMessages {
   }
 
   /** The class of a list or map of the JDK depends on its size, and says nothing of its content. */
-  private static boolean hasName(Class<?> type) {
+  private static boolean hasMeaningfulName(Class<?> type) {
     boolean container = Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type);
     return !type.isAnonymousClass() && !(container && type.getName().startsWith("java."));
   }
 
   @SuppressWarnings("unchecked") // the codec only gets values of this class
-  private Codec<Object> codec(Class<?> type) {
+  private Codec<Object> createCodec(Class<?> type) {
     events.register(type);
     ValueCodecs values = codecs.getIfAvailable();
     if (values == null) {

@@ -119,7 +119,8 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
 
   /** Waiting for ever would let the messages of a wrong name fill the lanes of all databases. */
   private RuntimeException unknownDatabaseFailure(String name) {
-    String shown = UserText.escaped(name.substring(0, Math.min(name.length(), ShortName.LONGEST)));
+    String shown =
+        UserText.escape(name.substring(0, Math.min(name.length(), ShortName.MAX_LENGTH)));
     long now = nanos.getAsLong();
     long waitedNanos = now - unknownSinceNanos.computeIfAbsent(shown, any -> now);
     String reason =

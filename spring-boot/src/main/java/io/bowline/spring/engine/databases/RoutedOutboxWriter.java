@@ -70,7 +70,8 @@ public record RoutedOutboxWriter(
               "Nothing was written to outbox %s, since no relay serves the database of this transaction: %s. Select a database before the transaction begins, and list it in BowlineDatabases. If it is listed, its health says why it cannot be used"
                   .formatted(name(), address));
     } catch (SQLException failure) {
-      refusal = AppendedMessages.translated("Finding the database of outbox " + name(), failure);
+      refusal =
+          AppendedMessages.translateException("Finding the database of outbox " + name(), failure);
     } finally {
       connections.release(connection);
     }

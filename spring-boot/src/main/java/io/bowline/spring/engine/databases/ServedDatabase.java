@@ -52,7 +52,7 @@ public final class ServedDatabase {
       DataSource pool,
       BowlineTables tables,
       Optional<DatabaseOutbox.Factory> outboxes) {
-    this.name = ShortName.checked("a database", name);
+    this.name = ShortName.requireValid("a database", name);
     this.pool = pool;
     this.tables = tables;
     this.outbox = outboxes.map(factory -> factory.create(name, pool, this::requireOutboxTables));
@@ -94,7 +94,7 @@ public final class ServedDatabase {
   }
 
   private void requireOutboxTables() {
-    if (!existingTables.contains(RequiredTables.OUTBOX)) {
+    if (!existingTables.contains(RequiredTables.OUTBOX_TABLE)) {
       throw new LateStart.NotYet("it waits for database " + name + " and its tables");
     }
   }
@@ -142,13 +142,13 @@ public final class ServedDatabase {
   /** Drivers and pools quote an address that they reject. */
   private static String withoutUrlSecrets(String text) {
     int url = text.indexOf("jdbc:");
-    return url < 0 ? text : text.substring(0, url) + RedactedAddress.bare(text.substring(url));
+    return url < 0 ? text : text.substring(0, url) + RedactedAddress.redactUrl(text.substring(url));
   }
 
   private void findMissingTables(Set<String> requiredTables) {
     List<String> unchecked =
         requiredTables.stream().filter(table -> !existingTables.contains(table)).toList();
-    Map<String, String> missing = new MissingTables(pool).among(unchecked);
+    Map<String, String> missing = new MissingTables(pool).findWithScripts(unchecked);
     unchecked.stream().filter(table -> !missing.containsKey(table)).forEach(existingTables::add);
     missingTables =
         missing.isEmpty() ? Optional.empty() : Optional.of(RequiredTables.describeMissing(missing));

@@ -59,9 +59,9 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
   private final Set<String> requiredTables = ConcurrentHashMap.newKeySet();
   private final List<Consumer<ServedDatabase>> removalListeners = new CopyOnWriteArrayList<>();
   private final OncePerMinute warnings = new OncePerMinute();
-  private final ScheduledExecutorService timer = Threads.timer("bowline-databases", 1, MAX_WAIT);
+  private final ScheduledExecutorService timer = Threads.newTimer("bowline-databases", 1, MAX_WAIT);
   private final ExecutorService checks =
-      Threads.pool("bowline-database-check", MAX_DATABASES, LISTING_PAUSE.multipliedBy(2));
+      Threads.newPool("bowline-database-check", MAX_DATABASES, LISTING_PAUSE.multipliedBy(2));
   private Set<String> previousNames = Set.of();
   private @Nullable IllegalStateException addressConflict;
   private volatile Optional<String> listingFailure = Optional.empty();
@@ -244,7 +244,7 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
     synchronized (this) {
       running = false;
     }
-    shutdown.close(
+    shutdown.closePart(
         "relays", allowed -> AtOnce.close(all(), database -> closeRelay(database, allowed)));
   }
 

@@ -15,10 +15,10 @@ import org.springframework.core.Ordered;
  */
 public final class PublishedEvents implements ApplicationListener<ApplicationEvent>, Ordered {
 
-  private final Consumer<Object> outbox;
+  private final Consumer<Object> appendToOutbox;
 
-  public PublishedEvents(Consumer<Object> outbox) {
-    this.outbox = outbox;
+  public PublishedEvents(Consumer<Object> appendToOutbox) {
+    this.appendToOutbox = appendToOutbox;
   }
 
   @Override
@@ -37,17 +37,17 @@ public final class PublishedEvents implements ApplicationListener<ApplicationEve
 
   private void appendEvent(Object event) {
     if (ReceivedEvents.contains(event)) {
-      throw refuse(
+      throw notPublishedError(
           event,
           "a listener has received it, and would receive it again without end. To pass it on"
               + " within the service, publish it inside a record without @BowlineEvent. To send it"
               + " again, append it to the outbox");
     }
-    outbox.accept(event);
+    appendToOutbox.accept(event);
   }
 
   /** The error for an event that cannot reach the outbox. */
-  public static IllegalStateException refuse(Object event, String why) {
+  public static IllegalStateException notPublishedError(Object event, String why) {
     return new IllegalStateException(
         "An event of %s is not published, since it has @BowlineEvent and belongs in the outbox, but %s"
             .formatted(event.getClass().getName(), why));

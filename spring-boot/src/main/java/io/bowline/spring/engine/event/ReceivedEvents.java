@@ -19,15 +19,16 @@ import org.springframework.messaging.Message;
  */
 public final class ReceivedEvents {
   /** The events of the listener method that runs on this thread. */
-  private static final ThreadLocal<@Nullable List<Object>> CURRENT = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable List<Object>> EVENTS_OF_CURRENT_CALL =
+      new ThreadLocal<>();
 
   /**
    * Weak references to received events, so the set holds only those that the garbage collector has
    * not removed yet.
    */
-  private static final Set<Identity> REMEMBERED = ConcurrentHashMap.newKeySet();
+  private static final Set<Identity> REMEMBERED_EVENTS = ConcurrentHashMap.newKeySet();
 
-  private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();
+  private static final ReferenceQueue<Object> COLLECTED_EVENTS = new ReferenceQueue<>();
 
   /**
    * Whether a class has constants, as enums and Kotlin's objects do, which any code may publish.
@@ -57,28 +58,30 @@ public final class ReceivedEvents {
 
   /** Marks an event as received for all threads, unless it may be a constant. */
   public static void remember(Object event) {
-    for (Reference<?> gone = COLLECTED.poll(); gone != null; gone = COLLECTED.poll()) {
-      REMEMBERED.remove(gone);
+    for (Reference<?> gone = COLLECTED_EVENTS.poll();
+        gone != null;
+        gone = COLLECTED_EVENTS.poll()) {
+      REMEMBERED_EVENTS.remove(gone);
     }
     if (!HAS_CONSTANTS.get(event.getClass())) {
-      REMEMBERED.add(new Identity(event));
+      REMEMBERED_EVENTS.add(new Identity(event));
     }
   }
 
   /** Calls a listener method, and marks these events as received for its thread meanwhile. */
   public static <T> T callWith(List<Object> events, Callable<T> method) throws Exception {
-    CURRENT.set(events);
+    EVENTS_OF_CURRENT_CALL.set(events);
     try {
       return method.call();
     } finally {
-      CURRENT.remove();
+      EVENTS_OF_CURRENT_CALL.remove();
     }
   }
 
   static boolean contains(Object event) {
     Identity identity = new Identity(event);
-    List<Object> current = CURRENT.get();
-    return REMEMBERED.contains(identity)
+    List<Object> current = EVENTS_OF_CURRENT_CALL.get();
+    return REMEMBERED_EVENTS.contains(identity)
         || (current != null && current.stream().anyMatch(identity::refersTo));
   }
 
@@ -87,7 +90,7 @@ public final class ReceivedEvents {
     private final int hash;
 
     Identity(Object event) {
-      super(event, COLLECTED);
+      super(event, COLLECTED_EVENTS);
       hash = System.identityHashCode(event);
     }
 

@@ -32,7 +32,7 @@ public final class AmqpDeclarations implements SmartInitializingSingleton {
    */
   private volatile boolean beansExist;
 
-  private volatile boolean wanted;
+  private volatile boolean declarationRequested;
   private volatile boolean declared;
 
   public AmqpDeclarations(BeanFactory beans) {
@@ -42,14 +42,14 @@ public final class AmqpDeclarations implements SmartInitializingSingleton {
   @Override
   public void afterSingletonsInstantiated() {
     beansExist = true;
-    if (wanted) {
+    if (declarationRequested) {
       declare();
     }
   }
 
   /** Declares once, as soon as all beans exist. A failure is logged, since the queues may exist. */
   public void declare() {
-    wanted = true;
+    declarationRequested = true;
     if (HAS_AMQP && beansExist && !declared) {
       declared = new Admins().initialize();
     }

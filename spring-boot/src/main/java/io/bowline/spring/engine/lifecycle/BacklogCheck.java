@@ -35,7 +35,7 @@ public final class BacklogCheck {
   }
 
   synchronized void start() {
-    ScheduledExecutorService started = Threads.timer("bowline-outbox-backlog", 1, MAX_INTERVAL);
+    ScheduledExecutorService started = Threads.newTimer("bowline-outbox-backlog", 1, MAX_INTERVAL);
     timer = started;
 
     Duration interval = warnAfter.compareTo(MAX_INTERVAL) < 0 ? warnAfter : MAX_INTERVAL;

@@ -21,38 +21,38 @@ public final class BrokerConnection extends PhasedLifecycle
   /** The connection starts in a phase before the relay and the consumers. */
   static final int PHASE = RelayLifecycle.PHASE - 1;
 
-  public static final String ADVICE =
+  public static final String SET_ADDRESS_ADVICE =
       "Set bowline.address, spring.kafka.bootstrap-servers or spring.rabbitmq.host";
 
   private static final Logger log = LoggerFactory.getLogger(BrokerConnection.class);
 
   private final @Nullable Supplier<Bowline> broker;
   private final String system;
-  private final Runnable connect;
-  private final Runnable disconnect;
-  final ShutdownTime shutdown;
-  private volatile @Nullable LateStart<AutoCloseable> tries;
-  private volatile boolean reached;
+  private final Runnable connectAction;
+  private final Runnable disconnectAction;
+  final ShutdownTime shutdownTime;
+  private volatile @Nullable LateStart<AutoCloseable> backgroundAttempts;
+  private volatile boolean brokerReached;
 
   /**
    * Creates the connection without connecting yet.
    *
    * @param broker returns the broker, connected or not; null if no address is known
    * @param system the kind of broker; empty if it is unknown
-   * @param connect reaches and prepares the broker; called again after it threw
+   * @param connectAction reaches and prepares the broker; called again after it threw
    */
   public BrokerConnection(
       @Nullable Supplier<Bowline> broker,
       String system,
-      Runnable connect,
-      Runnable disconnect,
-      ShutdownTime shutdown) {
+      Runnable connectAction,
+      Runnable disconnectAction,
+      ShutdownTime shutdownTime) {
     super(PHASE);
-    this.shutdown = shutdown;
+    this.shutdownTime = shutdownTime;
     this.broker = broker;
     this.system = system;
-    this.connect = connect;
-    this.disconnect = disconnect;
+    this.connectAction = connectAction;
+    this.disconnectAction = disconnectAction;
   }
 
   /**
@@ -63,29 +63,29 @@ public final class BrokerConnection extends PhasedLifecycle
    */
   @Override
   public Bowline get() {
-    Supplier<Bowline> known = known();
-    reach();
+    Supplier<Bowline> known = requireBroker();
+    connectIfNeeded();
     return known.get();
   }
 
   /** Returns the broker even while it is unreachable, after a first attempt to connect. */
-  public Bowline evenIfAway() {
-    Supplier<Bowline> known = known();
-    begin();
+  public Bowline getEvenIfUnreachable() {
+    Supplier<Bowline> known = requireBroker();
+    connectOrRetryInBackground();
     return known.get();
   }
 
-  private Supplier<Bowline> known() {
+  private Supplier<Bowline> requireBroker() {
     if (broker == null) {
-      throw new IllegalStateException("There is no address of a broker. " + ADVICE);
+      throw new IllegalStateException("There is no address of a broker. " + SET_ADDRESS_ADVICE);
     }
     return broker;
   }
 
-  private void reach() {
-    if (!reached) {
-      connect.run();
-      reached = true;
+  private void connectIfNeeded() {
+    if (!brokerReached) {
+      connectAction.run();
+      brokerReached = true;
     }
   }
 
@@ -95,28 +95,28 @@ public final class BrokerConnection extends PhasedLifecycle
    * @throws RuntimeException if another would not help: a setting is wrong, or the broker refuses
    *     the user
    */
-  private synchronized void begin() {
-    if (tries != null) {
+  private synchronized void connectOrRetryInBackground() {
+    if (backgroundAttempts != null) {
       return;
     }
     try {
-      reach();
+      connectIfNeeded();
     } catch (TransportException away) {
       if (away.verdict() == Verdict.REFUSED) {
         throw away;
       }
       log.warn("The broker is away. The application starts without it, and tries again", away);
-      tries =
+      backgroundAttempts =
           LateStart.of(
               "connection",
               () -> {
-                reach();
+                connectIfNeeded();
                 return () -> {};
               });
     }
   }
 
-  public boolean isKnown() {
+  public boolean hasAddress() {
     return broker != null;
   }
 
@@ -127,30 +127,30 @@ public final class BrokerConnection extends PhasedLifecycle
 
   /** Whether the broker was reached. Waits for nothing. */
   boolean isReached() {
-    return reached;
+    return brokerReached;
   }
 
   /** The attempts to connect in the background, while the broker has not been reached. */
-  public Optional<LateStart<?>> waiting() {
-    return Optional.ofNullable(reached ? null : tries);
+  public Optional<LateStart<?>> pendingStart() {
+    return Optional.ofNullable(brokerReached ? null : backgroundAttempts);
   }
 
   @Override
   void onStart() {
-    shutdown.reset();
-    if (isKnown()) {
-      begin();
+    shutdownTime.reset();
+    if (hasAddress()) {
+      connectOrRetryInBackground();
     }
   }
 
   @Override
   public void close() {
-    shutdown.close("connection", allowed -> disconnect());
+    shutdownTime.closePart("connection", allowed -> disconnect());
   }
 
   private void disconnect() {
-    disconnect.run(); // disconnecting first ends the wait for a running attempt
-    LateStart<?> ending = tries;
+    disconnectAction.run(); // disconnecting first ends the wait for a running attempt
+    LateStart<?> ending = backgroundAttempts;
     if (ending != null) {
       ending.close();
     }

@@ -128,17 +128,19 @@ public final class Brokers implements AutoCloseable {
   }
 
   /** The broker of the properties, also while it is away, so that a builder can check settings. */
-  Optional<Bowline> withoutWaiting() {
-    return connection.system().isEmpty() ? Optional.empty() : Optional.of(connection.evenIfAway());
+  Optional<Bowline> configuredBroker() {
+    return connection.system().isEmpty()
+        ? Optional.empty()
+        : Optional.of(connection.getEvenIfUnreachable());
   }
 
   /** The time that the parts of this application have for closing. */
-  public ShutdownTime shutdown() {
-    return connection.shutdown;
+  public ShutdownTime shutdownTime() {
+    return connection.shutdownTime;
   }
 
-  public boolean areKnown() {
-    return connection.isKnown();
+  public boolean hasBroker() {
+    return connection.hasAddress();
   }
 
   /**
@@ -157,18 +159,21 @@ public final class Brokers implements AutoCloseable {
    * away. Either way it keeps the JVM alive.
    */
   public <T extends AutoCloseable> LateStart<T> start(String what, Supplier<? extends T> start) {
-    return this.<T>now(what, start).orElseGet(() -> LateStart.keepingAlive(what, start));
+    return this.<T>tryStartNow(what, start)
+        .orElseGet(() -> LateStart.startKeepingJvmAlive(what, start));
   }
 
   /** Starts a part that does not keep the JVM alive, such as a relay. */
   <T extends AutoCloseable> LateStart<T> startDaemon(String what, Supplier<? extends T> start) {
-    return this.<T>now(what, start).orElseGet(() -> LateStart.of(what, start));
+    return this.<T>tryStartNow(what, start).orElseGet(() -> LateStart.of(what, start));
   }
 
-  private <T extends AutoCloseable> Optional<LateStart<T>> now(
+  private <T extends AutoCloseable> Optional<LateStart<T>> tryStartNow(
       String what, Supplier<? extends T> start) {
     try {
-      return connection.isReached() ? Optional.of(LateStart.now(what, start)) : Optional.empty();
+      return connection.isReached()
+          ? Optional.of(LateStart.startNow(what, start))
+          : Optional.empty();
     } catch (LateStart.NotYet waiting) {
       return Optional.empty();
     } catch (TransportException away) {

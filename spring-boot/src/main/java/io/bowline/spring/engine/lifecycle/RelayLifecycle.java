@@ -20,14 +20,15 @@ public final class RelayLifecycle extends PhasedLifecycle {
   /** The relay stops after Boot's web server, whose phase is 2,048 below the default. */
   public static final int PHASE = DEFAULT_PHASE - 4096;
 
-  public static final String NO_BROKER =
-      "this service sends none of its messages, since it has no broker. " + BrokerConnection.ADVICE;
+  public static final String NO_BROKER_MESSAGE =
+      "this service sends none of its messages, since it has no broker. "
+          + BrokerConnection.SET_ADDRESS_ADVICE;
 
   private static final Logger log = LoggerFactory.getLogger(RelayLifecycle.class);
 
   private final String outboxLabel;
   private final Brokers brokers;
-  private final Function<Bowline, OutboxRelayBuilder> settings;
+  private final Function<Bowline, OutboxRelayBuilder> builderFactory;
 
   private final Runnable requireTables;
   private final Optional<BacklogCheck> backlogCheck;
@@ -36,21 +37,21 @@ public final class RelayLifecycle extends PhasedLifecycle {
   public RelayLifecycle(
       String outboxLabel,
       Brokers brokers,
-      Function<Bowline, OutboxRelayBuilder> settings,
+      Function<Bowline, OutboxRelayBuilder> builderFactory,
       Runnable requireTables,
       Optional<BacklogCheck> backlogCheck) {
     super(PHASE);
     this.outboxLabel = outboxLabel;
     this.brokers = brokers;
-    this.settings = settings;
+    this.builderFactory = builderFactory;
 
     this.requireTables = requireTables;
     this.backlogCheck = backlogCheck;
   }
 
-  private OutboxRelay open() {
+  private OutboxRelay startRelay() {
     requireTables.run();
-    return settings.apply(brokers.get("")).start();
+    return builderFactory.apply(brokers.get("")).start();
   }
 
   /** The relay that runs, or is to run. */
@@ -73,18 +74,18 @@ public final class RelayLifecycle extends PhasedLifecycle {
     if (backlogCheck.isPresent()) {
       log.info("Outbox {}: the relay is turned off, so other instances must send", outboxLabel);
       backlogCheck.get().start();
-    } else if (brokers.areKnown()) {
-      var unused = brokers.withoutWaiting().map(settings); // a wrong value ends the start
+    } else if (brokers.hasBroker()) {
+      var unused = brokers.configuredBroker().map(builderFactory); // a wrong value ends the start
 
-      relay = Optional.of(brokers.startDaemon("relay of outbox " + outboxLabel, this::open));
+      relay = Optional.of(brokers.startDaemon("relay of outbox " + outboxLabel, this::startRelay));
     } else {
-      log.warn("Outbox {}: {}", outboxLabel, NO_BROKER);
+      log.warn("Outbox {}: {}", outboxLabel, NO_BROKER_MESSAGE);
     }
   }
 
   @Override
   void onStop() {
-    brokers.shutdown().close("relay", this::closeWithin);
+    brokers.shutdownTime().closePart("relay", this::closeWithin);
   }
 
   /** Closes the relay, which may go on sending for this long. */
@@ -92,10 +93,10 @@ public final class RelayLifecycle extends PhasedLifecycle {
     backlogCheck.ifPresent(BacklogCheck::stop);
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
-    ending.ifPresent(one -> close(one, allowed));
+    ending.ifPresent(one -> closeRelay(one, allowed));
   }
 
-  private void close(LateStart<OutboxRelay> relay, Duration allowed) {
+  private void closeRelay(LateStart<OutboxRelay> relay, Duration allowed) {
     var unused = relay.started().map(running -> running.close(allowed));
     relay.close();
     if (relay.started().isEmpty()) {

@@ -41,69 +41,72 @@ public final class RequiredTables
    * This table stands for all tables of the outbox, since every script that creates it creates the
    * others too.
    */
-  public static final String OUTBOX = "bowline_outbox";
+  public static final String OUTBOX_TABLE = "bowline_outbox";
 
   private static final Logger log = LoggerFactory.getLogger(RequiredTables.class);
 
   /** How long a check waits for the database: 5 s, or enough to refuse a slow middleware. */
-  private static final Duration CHECKED_WITHIN =
+  private static final Duration CHECK_TIMEOUT =
       Duration.ofSeconds(Middleware.mayConnectSlowly() ? 60 : 5);
 
-  private final MissingTables database;
+  private final MissingTables tableLookup;
   private final ApplicationContext context;
-  private final boolean mayWait;
-  private final Set<String> required = new HashSet<>();
+  private final boolean mayStartWithoutOutbox;
+  private final Set<String> requiredTables = new HashSet<>();
 
-  private final Map<String, String> missing = new TreeMap<>();
+  private final Map<String, String> scriptsByMissingTable = new TreeMap<>();
 
   private boolean initialized;
-  private boolean unanswered;
+  private boolean databaseDidNotAnswer;
   private boolean started;
 
   /** Whether the application has asked to be ready, and is not for lack of tables. */
-  private boolean refusing;
+  private boolean refusingTraffic;
 
-  private volatile @Nullable LateStart<AutoCloseable> checks;
+  private volatile @Nullable LateStart<AutoCloseable> backgroundChecks;
 
   /**
    * The tables of an application.
    *
-   * @param mayWait whether it starts without the outbox's table
+   * @param mayStartWithoutOutbox whether it starts without the outbox's table
    */
-  public RequiredTables(MissingTables database, ApplicationContext context, boolean mayWait) {
-    this.database = database;
+  public RequiredTables(
+      MissingTables tableLookup, ApplicationContext context, boolean mayStartWithoutOutbox) {
+    this.tableLookup = tableLookup;
     this.context = context;
-    this.mayWait = mayWait;
+    this.mayStartWithoutOutbox = mayStartWithoutOutbox;
   }
 
   /** Adds tables. They are checked once all beans exist, since one of those may create them. */
   public synchronized void add(List<String> tables) {
-    List<String> fresh = tables.stream().filter(required::add).toList();
+    List<String> fresh = tables.stream().filter(requiredTables::add).toList();
     if (initialized) {
-      check(fresh);
+      checkTables(fresh);
     }
   }
 
   @Override
   public synchronized void afterSingletonsInstantiated() {
     initialized = true;
-    check(List.copyOf(required));
+    checkTables(List.copyOf(requiredTables));
   }
 
-  private void check(List<String> tables) {
-    Map<String, String> found = tables.isEmpty() || unanswered ? Map.of() : find(tables);
+  private void checkTables(List<String> tables) {
+    Map<String, String> found =
+        tables.isEmpty() || databaseDidNotAnswer ? Map.of() : findMissingTables(tables);
     if (found == null) {
-      unanswered = true; // the start waits for the database only once
+      databaseDidNotAnswer = true; // the start waits for the database only once
       return;
     }
-    boolean first = missing.isEmpty();
-    boolean furtherScript = !missing.values().containsAll(found.values());
-    missing.putAll(found);
+    boolean first = scriptsByMissingTable.isEmpty();
+    boolean furtherScript = !scriptsByMissingTable.values().containsAll(found.values());
+    scriptsByMissingTable.putAll(found);
     if (furtherScript) {
-      log.warn("{}. What needs them waits until they exist, and appends fail", explanation());
+      log.warn(
+          "{}. What needs them waits until they exist, and appends fail", describeMissingTables());
     }
     if (first && furtherScript) {
-      checks = LateStart.of("wait for Bowline's tables", this::requireAll);
+      backgroundChecks = LateStart.of("wait for Bowline's tables", this::requireAll);
     }
   }
 
@@ -111,16 +114,16 @@ public final class RequiredTables
    * Returns null if the database does not answer, and throws if no store can work with that
    * database.
    */
-  private @Nullable Map<String, String> find(Collection<String> tables) {
+  private @Nullable Map<String, String> findMissingTables(Collection<String> tables) {
     return Threads.checkWithin(
-            "bowline-table-check", CHECKED_WITHIN, () -> Optional.of(askDatabase(tables)))
+            "bowline-table-check", CHECK_TIMEOUT, () -> Optional.of(askDatabase(tables)))
         .map(Supplier::get)
         .orElse(null);
   }
 
   private Supplier<Map<String, String>> askDatabase(Collection<String> tables) {
     try {
-      Map<String, String> found = database.among(tables);
+      Map<String, String> found = tableLookup.findWithScripts(tables);
       return () -> found;
     } catch (UnsafeDatabase refused) {
       return () -> {
@@ -130,7 +133,7 @@ public final class RequiredTables
   }
 
   private synchronized AutoCloseable requireAll() {
-    holdWhileMissing(List.copyOf(missing.keySet()));
+    throwIfStillMissing(List.copyOf(scriptsByMissingTable.keySet()));
     return () -> {};
   }
 
@@ -139,30 +142,30 @@ public final class RequiredTables
    *
    * @throws LateStart.NotYet if it still is
    */
-  public synchronized void holdWhileMissing(List<String> tables) {
-    if (lacksOneOf(tables) && !checkAgain() && lacksOneOf(tables)) {
-      throw new LateStart.NotYet(explanation());
+  public synchronized void throwIfStillMissing(List<String> tables) {
+    if (lacksOneOf(tables) && !recheckAllExist() && lacksOneOf(tables)) {
+      throw new LateStart.NotYet(describeMissingTables());
     }
   }
 
   private boolean lacksOneOf(List<String> tables) {
-    return !Collections.disjoint(tables, missing.keySet());
+    return !Collections.disjoint(tables, scriptsByMissingTable.keySet());
   }
 
   /** Checks the missing tables again, and returns whether all exist now. */
-  private boolean checkAgain() {
-    Map<String, String> found = find(List.copyOf(missing.keySet()));
+  private boolean recheckAllExist() {
+    Map<String, String> found = findMissingTables(List.copyOf(scriptsByMissingTable.keySet()));
     if (found != null) {
-      missing.keySet().retainAll(found.keySet());
+      scriptsByMissingTable.keySet().retainAll(found.keySet());
     }
-    if (missing.isEmpty()) {
+    if (scriptsByMissingTable.isEmpty()) {
       log.info("Bowline's tables exist now");
-      if (refusing) {
-        refusing = false;
-        publish(ReadinessState.ACCEPTING_TRAFFIC);
+      if (refusingTraffic) {
+        refusingTraffic = false;
+        publishReadiness(ReadinessState.ACCEPTING_TRAFFIC);
       }
     }
-    return missing.isEmpty();
+    return scriptsByMissingTable.isEmpty();
   }
 
   /** Boot publishes the first readiness after all runners, and fails the start if this throws. */
@@ -170,27 +173,28 @@ public final class RequiredTables
   public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
     if (event.getState() != ReadinessState.ACCEPTING_TRAFFIC) {
       // The application may refuse for its own reason.
-      refusing = equals(event.getSource());
+      refusingTraffic = equals(event.getSource());
       return;
     }
     boolean endsStart = !started;
     started = true;
-    if (missing.isEmpty() || checkAgain()) {
+    if (scriptsByMissingTable.isEmpty() || recheckAllExist()) {
       return;
     }
-    if (endsStart && !mayWait && missing.containsKey(OUTBOX)) {
+    if (endsStart && !mayStartWithoutOutbox && scriptsByMissingTable.containsKey(OUTBOX_TABLE)) {
       throw new IllegalStateException(
-          explanation() + ". If a migration creates them later, set bowline.create-tables=never");
+          describeMissingTables()
+              + ". If a migration creates them later, set bowline.create-tables=never");
     }
-    publish(ReadinessState.REFUSING_TRAFFIC);
+    publishReadiness(ReadinessState.REFUSING_TRAFFIC);
   }
 
-  private void publish(ReadinessState state) {
+  private void publishReadiness(ReadinessState state) {
     AvailabilityChangeEvent.publish(context, this, state);
   }
 
-  private String explanation() {
-    return describeMissing(missing);
+  private String describeMissingTables() {
+    return describeMissing(scriptsByMissingTable);
   }
 
   /** Says what to do about missing tables, which are given with the scripts that create them. */
@@ -205,7 +209,7 @@ public final class RequiredTables
 
   @Override
   public void close() {
-    LateStart<AutoCloseable> running = checks;
+    LateStart<AutoCloseable> running = backgroundChecks;
     if (running != null) {
       running.close();
     }

@@ -42,13 +42,13 @@ public final class ServiceTopics {
   private final TopicProperties properties;
   private final boolean inMemory;
   private final boolean namedQueues;
-  private final Set<String> read = ConcurrentHashMap.newKeySet();
-  private final Set<String> deadLetters = ConcurrentHashMap.newKeySet();
-  private final Set<TopicUse> uses = new CopyOnWriteArraySet<>();
-  private final Set<TopicUse> created = ConcurrentHashMap.newKeySet();
+  private final Set<String> listenerTopics = ConcurrentHashMap.newKeySet();
+  private final Set<String> deadLetterTopics = ConcurrentHashMap.newKeySet();
+  private final Set<TopicUse> topicUses = new CopyOnWriteArraySet<>();
+  private final Set<TopicUse> createdUses = ConcurrentHashMap.newKeySet();
 
   /** A lock for each broker, so that one that is away does not delay another. */
-  private final Map<String, Object> locks = new ConcurrentHashMap<>();
+  private final Map<String, Object> locksByBroker = new ConcurrentHashMap<>();
 
   public ServiceTopics(
       BowlineProperties settings,
@@ -61,7 +61,8 @@ public final class ServiceTopics {
     this.namedQueues = namedQueues;
     settings
         .topics()
-        .forEach(topic -> Optional.ofNullable(topic.deadLetters()).ifPresent(deadLetters::add));
+        .forEach(
+            topic -> Optional.ofNullable(topic.deadLetters()).ifPresent(deadLetterTopics::add));
   }
 
   public boolean isInMemory() {
@@ -77,47 +78,47 @@ public final class ServiceTopics {
     return properties.createTopics() == TopicProperties.CreateTopics.ALWAYS;
   }
 
-  private boolean followsCode() {
+  private boolean createsTopicsNamedInCode() {
     return createsAlways()
         || (inMemory && properties.createTopics() == TopicProperties.CreateTopics.EMBEDDED);
   }
 
-  private Stream<Topic> listed(String topic) {
+  private Stream<Topic> listedEntriesOf(String topic) {
     return settings.topics().stream().filter(one -> topic.equals(one.name()));
   }
 
   boolean isListed(String topic, String group) {
-    return listed(topic).anyMatch(one -> one.groups().contains(group));
+    return listedEntriesOf(topic).anyMatch(one -> one.groups().contains(group));
   }
 
   public Optional<String> listedDeadLetters(String topic) {
-    return listed(topic).findFirst().map(Topic::deadLetters);
+    return listedEntriesOf(topic).findFirst().map(Topic::deadLetters);
   }
 
   public boolean holdsDeadLetters(String topic) {
-    return deadLetters.contains(topic);
+    return deadLetterTopics.contains(topic);
   }
 
   /** Records what a listener names, whether or not it is created. */
   public void noteListener(List<String> topics, Optional<String> deadLetterTopic) {
-    read.addAll(topics);
-    deadLetterTopic.ifPresent(deadLetters::add);
+    listenerTopics.addAll(topics);
+    deadLetterTopic.ifPresent(deadLetterTopics::add);
   }
 
   /** Adds something to create; returns false if it is known, or the service creates nothing. */
   public boolean add(TopicUse use) {
-    return followsCode() && uses.add(use);
+    return createsTopicsNamedInCode() && topicUses.add(use);
   }
 
   /** Adds the topic of an event, as {@link #add}. */
   boolean addEventTopic(String topic) {
-    return listed(topic).findAny().isEmpty()
+    return listedEntriesOf(topic).findAny().isEmpty()
         && usesOf(topic).findAny().isEmpty()
         && add(TopicUse.ofEvent(topic));
   }
 
   void removeEventTopic(String topic) {
-    uses.remove(TopicUse.ofEvent(topic));
+    topicUses.remove(TopicUse.ofEvent(topic));
   }
 
   /**
@@ -127,10 +128,12 @@ public final class ServiceTopics {
    * @throws IllegalArgumentException if dead letters have a retention, and no listener names their
    *     topic
    */
-  public void completeWith(Set<String> eventTopics) {
-    eventTopics.stream().filter(topic -> !read.contains(topic)).forEach(this::addEventTopic);
+  public void addEventTopicsAndValidate(Set<String> eventTopics) {
+    eventTopics.stream()
+        .filter(topic -> !listenerTopics.contains(topic))
+        .forEach(this::addEventTopic);
     for (TopicProperties.Storage topic : properties.topics()) {
-      if (followsCode()
+      if (createsTopicsNamedInCode()
           && topic.deadLetterRetention() != null
           && listedDeadLetters(topic.name()).isEmpty()
           && usesOf(topic.name()).allMatch(use -> use.spec().deadLetters().isEmpty())) {
@@ -142,7 +145,8 @@ public final class ServiceTopics {
   }
 
   private Stream<TopicUse> usesOf(String topic) {
-    return uses.stream().filter(use -> use.broker().isEmpty() && use.spec().topic().equals(topic));
+    return topicUses.stream()
+        .filter(use -> use.broker().isEmpty() && use.spec().topic().equals(topic));
   }
 
   /** Creates and audits the topics of {@code bowline.topics}. */
@@ -153,7 +157,7 @@ public final class ServiceTopics {
       if (properties.acceptsAnyLanes(topic.name())) {
         spec = spec.lanes(broker.admin().plan(spec).lanes());
       }
-      boolean withDeadLetters = spec.deadLetters().isPresent() || !followsCode();
+      boolean withDeadLetters = spec.deadLetters().isPresent() || !createsTopicsNamedInCode();
       Provisioning found =
           broker.admin().ensure(spec, properties.storage(topic.name(), withDeadLetters));
       if (!found.isAsAsked()) {
@@ -192,13 +196,13 @@ public final class ServiceTopics {
 
   /** The names of the brokers on which something may be missing. */
   List<String> pendingBrokers() {
-    return pending().map(TopicUse::broker).distinct().toList();
+    return pendingUses().map(TopicUse::broker).distinct().toList();
   }
 
   /** Dead-letter topics come last, since they get their settings from the topic that feeds them. */
-  private Stream<TopicUse> pending() {
-    return uses.stream()
-        .filter(use -> !created.contains(use))
+  private Stream<TopicUse> pendingUses() {
+    return topicUses.stream()
+        .filter(use -> !createdUses.contains(use))
         .sorted(Comparator.comparing(use -> holdsDeadLetters(use.spec().topic())));
   }
 
@@ -206,16 +210,16 @@ public final class ServiceTopics {
    * Creates what listeners and events lack on a broker; after a failure, the next call continues.
    */
   void createPending(String name, Bowline broker) {
-    synchronized (locks.computeIfAbsent(name, any -> new Object())) {
+    synchronized (locksByBroker.computeIfAbsent(name, any -> new Object())) {
       Map<String, List<TopicUse>> byTopic =
-          pending()
+          pendingUses()
               .filter(one -> one.broker().equals(name))
               .collect(
                   Collectors.groupingBy(
                       one -> one.spec().topic(), LinkedHashMap::new, Collectors.toList()));
       for (List<TopicUse> ofTopic : byTopic.values()) {
         createTopic(broker.admin(), ofTopic);
-        created.addAll(ofTopic);
+        createdUses.addAll(ofTopic);
       }
     }
   }

@@ -37,14 +37,14 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
 
   private final Brokers brokers;
-  private final Consumer<ProducerBuilder> settings;
+  private final Consumer<ProducerBuilder> applySettings;
   private final ObjectProvider<MessageInterceptor> interceptors;
   private final Supplier<String> source;
-  private final BooleanSupplier injected;
+  private final BooleanSupplier senderIsInjected;
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** The producer, or the attempt to open it: concurrent sends wait for one attempt together. */
-  private volatile @Nullable CompletableFuture<ReliableProducer> current;
+  private volatile @Nullable CompletableFuture<ReliableProducer> currentProducer;
 
   private boolean closed;
 
@@ -52,20 +52,20 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
    * A producer that is not open yet.
    *
    * @param source throws if the application has no name
-   * @param injected whether a bean has the sender, so that missing settings end the start
+   * @param senderIsInjected whether a bean has the sender, so that missing settings end the start
    */
   public SharedProducer(
       Brokers brokers,
-      Consumer<ProducerBuilder> settings,
+      Consumer<ProducerBuilder> applySettings,
       ObjectProvider<MessageInterceptor> interceptors,
       Supplier<String> source,
-      BooleanSupplier injected) {
+      BooleanSupplier senderIsInjected) {
     super(PHASE);
     this.brokers = brokers;
-    this.settings = settings;
+    this.applySettings = applySettings;
     this.interceptors = interceptors;
     this.source = source;
-    this.injected = injected;
+    this.senderIsInjected = senderIsInjected;
   }
 
   public CompletableFuture<Receipt> send(Message message) {
@@ -75,16 +75,16 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   }
 
   private CompletableFuture<Receipt> handOver(Message message) {
-    CompletableFuture<ReliableProducer> known = current;
-    CompletableFuture<ReliableProducer> producer = known == null ? open() : known;
+    CompletableFuture<ReliableProducer> known = currentProducer;
+    CompletableFuture<ReliableProducer> producer = known == null ? openProducer() : known;
     if (producer == null) {
-      return rejected(message, "the application has ended", null);
+      return rejectedFuture(message, "the application has ended", null);
     }
     try {
       return producer.join().send(message);
     } catch (CompletionException notOpened) {
       if (notOpened.getCause() instanceof TransportException away) {
-        return rejected(
+        return rejectedFuture(
             message, "there is no connection to the broker: " + away.getMessage(), away);
       }
       throw notOpened.getCause() instanceof RuntimeException mistake ? mistake : notOpened;
@@ -94,34 +94,34 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   /**
    * Opens the producer, or joins an attempt that is running; null after the end of the application.
    */
-  private @Nullable CompletableFuture<ReliableProducer> open() {
+  private @Nullable CompletableFuture<ReliableProducer> openProducer() {
     CompletableFuture<ReliableProducer> attempt = new CompletableFuture<>();
     synchronized (this) {
-      if (closed || current != null) {
-        return current;
+      if (closed || currentProducer != null) {
+        return currentProducer;
       }
-      current = attempt;
+      currentProducer = attempt;
     }
     try {
       String name = source.get();
       ProducerBuilder builder = brokers.get("").producer(name);
-      settings.accept(builder);
+      applySettings.accept(builder);
       interceptors.orderedStream().forEach(builder::intercept);
       attempt.complete(builder.open());
     } catch (RuntimeException | Error failure) {
-      forget(attempt);
+      forgetFailedAttempt(attempt);
       attempt.completeExceptionally(failure);
     }
     return attempt;
   }
 
-  private synchronized void forget(CompletableFuture<ReliableProducer> attempt) {
-    if (attempt == current) {
-      current = null;
+  private synchronized void forgetFailedAttempt(CompletableFuture<ReliableProducer> attempt) {
+    if (attempt == currentProducer) {
+      currentProducer = null;
     }
   }
 
-  private static CompletableFuture<Receipt> rejected(
+  private static CompletableFuture<Receipt> rejectedFuture(
       Message message, String why, @Nullable Throwable cause) {
     String reason = "A message was not sent to topic " + message.topic() + ", since " + why;
     return CompletableFuture.failedFuture(
@@ -137,14 +137,14 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
 
   @Override
   void onStart() {
-    if (injected.getAsBoolean()) {
+    if (senderIsInjected.getAsBoolean()) {
       String name = source.get();
-      if (!brokers.areKnown()) {
+      if (!brokers.hasBroker()) {
         throw new IllegalStateException(
             "A bean of %s has a BowlineSender, and there is no broker. %s"
-                .formatted(name, BrokerConnection.ADVICE));
+                .formatted(name, BrokerConnection.SET_ADDRESS_ADVICE));
       }
-      brokers.withoutWaiting().ifPresent(broker -> settings.accept(broker.producer(name)));
+      brokers.configuredBroker().ifPresent(broker -> applySettings.accept(broker.producer(name)));
     }
   }
 
@@ -152,15 +152,15 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   void onStop() {
     CompletableFuture<ReliableProducer> ending;
     synchronized (this) {
-      ending = current;
-      current = null;
+      ending = currentProducer;
+      currentProducer = null;
     }
     if (ending != null) {
-      brokers.shutdown().close("sender", allowed -> close(ending, allowed));
+      brokers.shutdownTime().closePart("sender", allowed -> closeProducer(ending, allowed));
     }
   }
 
-  private static void close(CompletableFuture<ReliableProducer> opening, Duration allowed) {
+  private static void closeProducer(CompletableFuture<ReliableProducer> opening, Duration allowed) {
     ReliableProducer producer = opening.exceptionally(none -> null).join();
     if (producer != null) {
       producer.close(allowed);

@@ -21,39 +21,39 @@ public final class ShutdownTime {
   private static final Logger log = LoggerFactory.getLogger(ShutdownTime.class);
 
   /** How long running calls of listeners have by default: 15 s. */
-  private static final Duration FOR_CALLS = Duration.ofSeconds(15);
+  private static final Duration DEFAULT_CALL_TIMEOUT = Duration.ofSeconds(15);
 
   /**
    * How long consumers have after their running calls, to acknowledge and to leave their groups: 3
    * s.
    */
-  private static final Duration FOR_LEAVING = Duration.ofSeconds(3);
+  private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(3);
 
   /**
    * The time that all parts share for a shutdown: 26 s. Listeners use at most their default times
    * of it.
    */
-  private static final Duration FOR_ALL = Duration.ofSeconds(26);
+  private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(26);
 
   /** The most that a part after the listeners waits for the broker: 10 s. */
-  private static final Duration FOR_A_PART = Duration.ofSeconds(10);
+  private static final Duration MAX_PART_TIMEOUT = Duration.ofSeconds(10);
 
   /** How long a part has to end after its wait for the broker: 1 s. */
-  private static final Duration FOR_ENDING = Duration.ofSeconds(1);
+  private static final Duration PART_GRACE_PERIOD = Duration.ofSeconds(1);
 
-  private final Duration forCalls;
+  private final Duration callTimeout;
   private final AtomicLong spentNanos = new AtomicLong();
 
   public ShutdownTime(Environment environment) {
-    this.forCalls =
+    this.callTimeout =
         Binder.get(environment)
             .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
-            .orElse(FOR_CALLS);
+            .orElse(DEFAULT_CALL_TIMEOUT);
   }
 
   /** How long running calls have, unless the {@code leave-within} of their listener is longer. */
-  public Duration forCalls() {
-    return forCalls;
+  public Duration callTimeout() {
+    return callTimeout;
   }
 
   /** Gives the next shutdown all of its time, after a context was stopped and is started again. */
@@ -63,22 +63,23 @@ public final class ShutdownTime {
 
   /** Stops listeners whose running calls have at most this time. */
   public void stopListeners(Duration calls, Runnable stop) {
-    long took = await("listeners", calls.plus(FOR_LEAVING), stop);
-    spentNanos.addAndGet(Math.min(took, FOR_CALLS.plus(FOR_LEAVING).toNanos()));
+    long took = closeWithTimeout("listeners", calls.plus(LEAVE_TIMEOUT), stop);
+    spentNanos.addAndGet(Math.min(took, DEFAULT_CALL_TIMEOUT.plus(LEAVE_TIMEOUT).toNanos()));
   }
 
   /** Closes a later part, which gets half of the time that is left. */
-  public void close(String part, Consumer<Duration> closeWithin) {
-    Duration half = Duration.ofNanos(Math.max(0, FOR_ALL.toNanos() - spentNanos.get()) / 2);
-    Duration allowed = Collections.min(List.of(half, FOR_A_PART));
-    spentNanos.addAndGet(await(part, allowed.plus(FOR_ENDING), () -> closeWithin.accept(allowed)));
+  public void closePart(String part, Consumer<Duration> closeWithin) {
+    Duration half = Duration.ofNanos(Math.max(0, TOTAL_TIMEOUT.toNanos() - spentNanos.get()) / 2);
+    Duration allowed = Collections.min(List.of(half, MAX_PART_TIMEOUT));
+    spentNanos.addAndGet(
+        closeWithTimeout(part, allowed.plus(PART_GRACE_PERIOD), () -> closeWithin.accept(allowed)));
   }
 
   /**
    * Closes a part on another thread, and returns how many nanoseconds the caller has waited for
    * that.
    */
-  private static long await(String part, Duration longest, Runnable close) {
+  private static long closeWithTimeout(String part, Duration longest, Runnable close) {
     long begun = System.nanoTime();
     if (!Threads.join(Threads.start("bowline-closing", close), longest)) {
       log.warn(

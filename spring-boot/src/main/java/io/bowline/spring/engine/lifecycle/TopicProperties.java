@@ -48,7 +48,7 @@ public record TopicProperties(
       @Nullable Duration retention,
       @Nullable Duration deadLetterRetention,
       @Nullable Integer replicas) {
-    private TopicStorage requested(boolean withDeadLetters) {
+    private TopicStorage toTopicStorage(boolean withDeadLetters) {
       TopicStorage all = TopicStorage.defaults();
       all = retention == null ? all : all.retention(retention);
       all =
@@ -67,7 +67,7 @@ public record TopicProperties(
     return topics.stream()
         .filter(one -> topic.equals(one.name))
         .findFirst()
-        .map(one -> one.requested(withDeadLetters))
+        .map(one -> one.toTopicStorage(withDeadLetters))
         .orElseGet(TopicStorage::defaults);
   }
 }

@@ -22,7 +22,7 @@ public final class UnservedTablesCheck implements AutoCloseable {
 
   private final Set<UnservedTables> watched = new CopyOnWriteArraySet<>();
   private final ScheduledExecutorService timer =
-      Threads.timer("bowline-outbox-tables", MAX_THREADS, Duration.ofSeconds(1));
+      Threads.newTimer("bowline-outbox-tables", MAX_THREADS, Duration.ofSeconds(1));
 
   public void watchOutbox(JdbcOutbox outbox) {
     UnservedTables tables = outbox.watchTables();

@@ -31,31 +31,31 @@ final class BatchFailures {
    * @param rolledBack whether the failure is known to undo the work on the earlier messages, which
    *     must then not be acknowledged
    */
-  static Exception translated(Exception thrown, List<Received> messages, boolean rolledBack) {
-    return HAS_SPRING_KAFKA ? SpringKafka.translated(thrown, messages, rolledBack) : thrown;
+  static Exception translate(Exception thrown, List<Received> messages, boolean rolledBack) {
+    return HAS_SPRING_KAFKA ? SpringKafka.translate(thrown, messages, rolledBack) : thrown;
   }
 
   /** Loaded only if the application has Spring Kafka, which needs spring-tx too. */
   private static final class SpringKafka {
     /** The classes that roll a transaction back when an exception passes them. */
-    private static final Set<String> ROLLING_BACK =
+    private static final Set<String> ROLLBACK_CLASSES =
         Set.of(TransactionAspectSupport.class.getName(), TransactionTemplate.class.getName());
 
-    static Exception translated(Exception thrown, List<Received> messages, boolean rolledBack) {
+    static Exception translate(Exception thrown, List<Received> messages, boolean rolledBack) {
       BatchListenerFailedException failed =
           Causes.find(thrown, BatchListenerFailedException.class).orElse(null);
       if (failed == null) {
         return thrown;
       }
       Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
-      Optional<Received> named = named(failed, messages);
+      Optional<Received> named = findFailedMessage(failed, messages);
       if (named.isEmpty() || rolledBack || isInTransaction() || wasThrownInTransaction(failed)) {
         return cause instanceof Exception exception ? exception : failed;
       }
       return new FailedInBatch(named.get().id(), named.get().origin().position(), cause);
     }
 
-    private static Optional<Received> named(
+    private static Optional<Received> findFailedMessage(
         BatchListenerFailedException failed, List<Received> messages) {
       ConsumerRecord<?, ?> record = failed.getRecord();
       if (record == null) {
@@ -77,7 +77,7 @@ final class BatchFailures {
     /** A service that the listener has called leaves no other sign of its transaction. */
     private static boolean wasThrownInTransaction(Exception failed) {
       return Arrays.stream(failed.getStackTrace())
-          .anyMatch(frame -> ROLLING_BACK.contains(frame.getClassName()));
+          .anyMatch(frame -> ROLLBACK_CLASSES.contains(frame.getClassName()));
     }
   }
 }

@@ -17,9 +17,9 @@ import java.util.function.Function;
 
 /** The key and the properties of a message, as the headers that Spring's containers add. */
 public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
-  private static final String KAFKA_KEY = "kafka_receivedMessageKey";
+  private static final String KAFKA_KEY_HEADER = "kafka_receivedMessageKey";
 
-  private static final Map<String, Function<Received, Optional<?>>> OTHERS =
+  private static final Map<String, Function<Received, Optional<?>>> PREFIXED_HEADERS =
       Map.of(
           "kafka_receivedTopic",
           message -> Optional.of(message.topic()),
@@ -57,41 +57,43 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
    * These headers have no prefix, so only a ported service gets them in place of a sender's header
    * of that name.
    */
-  private static final Map<String, Function<Received, Optional<?>>> OF_PORTED_AMQP =
+  private static final Map<String, Function<Received, Optional<?>>> PORTED_AMQP_HEADERS =
       Map.of(
-          "contentType", message -> AmqpFormat.property(message, "content-type"),
+          "contentType", message -> AmqpFormat.readProperty(message, "content-type"),
           "x-death",
               message ->
                   message.raw().headers().stream()
                       .filter(header -> header.name().equals("x-death"))
                       .flatMap(header -> header.value().stream())
                       .findFirst()
-                      .map(DerivedHeaders::plain));
+                      .map(DerivedHeaders::toPlainValue));
 
   /** Converts a header's value, with strings in place of the AMQP client's own class for text. */
-  private static Object plain(Object value) {
+  private static Object toPlainValue(Object value) {
     if (value instanceof List<?> list) {
-      return list.stream().map(DerivedHeaders::plain).toList();
+      return list.stream().map(DerivedHeaders::toPlainValue).toList();
     }
     if (value instanceof Map<?, ?> table) {
       Map<Object, Object> copy = new HashMap<>();
-      table.forEach((name, field) -> copy.put(name, plain(field)));
+      table.forEach((name, field) -> copy.put(name, toPlainValue(field)));
       return copy;
     }
     return value instanceof Number || value instanceof Date ? value : String.valueOf(value);
   }
 
-  static boolean has(String name) {
-    return name.equals(BowlineListener.KEY) || name.equals(KAFKA_KEY) || OTHERS.containsKey(name);
+  static boolean isDerived(String name) {
+    return name.equals(BowlineListener.KEY)
+        || name.equals(KAFKA_KEY_HEADER)
+        || PREFIXED_HEADERS.containsKey(name);
   }
 
   /** The header of this name for a parameter of this class, if it is derived and has a value. */
-  Map<String, Object> named(String name, Class<?> type, Received message) {
+  Map<String, Object> deriveHeader(String name, Class<?> type, Received message) {
     Optional<?> value = Optional.empty();
-    if (has(name)) {
-      value = OTHERS.getOrDefault(name, any -> keys.read(message, type)).apply(message);
+    if (isDerived(name)) {
+      value = PREFIXED_HEADERS.getOrDefault(name, any -> keys.read(message, type)).apply(message);
     } else if (properties.ported() && properties.portedFrom() == SpringProject.RABBITMQ) {
-      value = OF_PORTED_AMQP.getOrDefault(name, any -> Optional.empty()).apply(message);
+      value = PORTED_AMQP_HEADERS.getOrDefault(name, any -> Optional.empty()).apply(message);
     }
     return value.isEmpty() ? Map.of() : Map.of(name, value.get());
   }
@@ -100,17 +102,20 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
    * The derived headers for a parameter that takes all: the key, and in a ported service those that
    * Spring's container added.
    */
-  Map<String, Object> all(Received message) {
-    Map<String, Object> all = new HashMap<>(named(BowlineListener.KEY, Object.class, message));
+  Map<String, Object> deriveAll(Received message) {
+    Map<String, Object> all =
+        new HashMap<>(deriveHeader(BowlineListener.KEY, Object.class, message));
     if (properties.ported()) {
       boolean kafka = properties.portedFrom() == SpringProject.KAFKA;
       if (kafka && !all.isEmpty()) {
-        all.put(KAFKA_KEY, all.get(BowlineListener.KEY));
+        all.put(KAFKA_KEY_HEADER, all.get(BowlineListener.KEY));
       }
-      OTHERS.keySet().stream()
+      PREFIXED_HEADERS.keySet().stream()
           .filter(name -> name.startsWith(kafka ? "kafka_" : "amqp_"))
-          .forEach(name -> all.putAll(named(name, Object.class, message)));
-      OF_PORTED_AMQP.keySet().forEach(name -> all.putAll(named(name, Object.class, message)));
+          .forEach(name -> all.putAll(deriveHeader(name, Object.class, message)));
+      PORTED_AMQP_HEADERS
+          .keySet()
+          .forEach(name -> all.putAll(deriveHeader(name, Object.class, message)));
     }
     return all;
   }

@@ -23,7 +23,7 @@ import org.springframework.core.env.Environment;
 public final class IgnoredProperties {
   private static final Logger log = LoggerFactory.getLogger(IgnoredProperties.class);
 
-  private static final List<String> OF_CONNECTION =
+  private static final List<String> CONNECTION_PROPERTIES =
       List.of(
           "bowline.address",
           "bowline.properties",
@@ -43,8 +43,8 @@ public final class IgnoredProperties {
     BootProperties all = new BootProperties(context.getEnvironment(), "bowline");
     context
         .getBeanProvider(BoundConfigurationProperties.class)
-        .ifUnique(bound -> bound.getAll().keySet().forEach(name -> all.used(name.toString())));
-    Set<String> unknown = all.unused();
+        .ifUnique(bound -> bound.getAll().keySet().forEach(name -> all.markUsed(name.toString())));
+    Set<String> unknown = all.unusedNames();
     if (!unknown.isEmpty()) {
       log.warn(
           "Bowline does not use the properties {}. Check their spelling in"
@@ -57,8 +57,10 @@ public final class IgnoredProperties {
   public static void warnOfTopics(BowlineProperties settings, BrokerConnection connection) {
     if (settings.topics().isEmpty() && settings.audit() != AuditMode.OFF) {
       log.warn("bowline.audit has nothing to check. Name the topics in bowline.topics");
-    } else if (!settings.topics().isEmpty() && !connection.isKnown()) {
-      log.warn("bowline.topics is not used, since there is no broker. {}", BrokerConnection.ADVICE);
+    } else if (!settings.topics().isEmpty() && !connection.hasAddress()) {
+      log.warn(
+          "bowline.topics is not used, since there is no broker. {}",
+          BrokerConnection.SET_ADDRESS_ADVICE);
     }
   }
 
@@ -81,7 +83,8 @@ public final class IgnoredProperties {
    */
   public static void warnOfConnection(Environment environment) {
     Set<String> set = new TreeSet<>();
-    OF_CONNECTION.forEach(name -> set.addAll(new BootProperties(environment, name).unused()));
+    CONNECTION_PROPERTIES.forEach(
+        name -> set.addAll(new BootProperties(environment, name).unusedNames()));
     if (!set.isEmpty()) {
       log.warn(
           "The application declares a bean of type Bowline, to which the starter cannot apply {}."

@@ -29,7 +29,7 @@ public record JdbcListenerInboxes(
     DataSource database,
     DatabaseProperties routing,
     InboxProperties properties,
-    ManagedTransactions usual,
+    ManagedTransactions defaultTransactions,
     ListenerTransactions transactions,
     PoolShares pool,
     BeanFactory beans)
@@ -38,7 +38,7 @@ public record JdbcListenerInboxes(
   private static final String H2 = "H2";
 
   @Override
-  public void admit(List<Listener> listeners) {
+  public void validateAndRegister(List<Listener> listeners) {
     for (Listener listener : listeners) {
       routing.requireOne(
           database,
@@ -54,12 +54,12 @@ public record JdbcListenerInboxes(
 
   /** Checks the transactions of new listeners, and gives them their shares of the pool. */
   void admitTransactions(List<Listener> listeners) {
-    listeners.forEach(this::builder);
+    listeners.forEach(this::newInboxBuilder);
     requireDatabase(listeners.get(0));
     listeners.stream()
         .filter(listener -> listener.settings().sharesTransactions())
         .findFirst()
-        .ifPresent(this::requireSharing);
+        .ifPresent(this::requireSharingSupport);
     pool.add(listeners.stream().map(Listener::settings).toList());
   }
 
@@ -70,7 +70,7 @@ public record JdbcListenerInboxes(
 
   @Override
   public boolean canShareTransactions() {
-    return usual instanceof PlatformTransactions;
+    return defaultTransactions instanceof PlatformTransactions;
   }
 
   @Override
@@ -79,7 +79,7 @@ public record JdbcListenerInboxes(
         (messages, connection) ->
             SharedTransaction.handleEach(
                 messages, connection, message -> listener.handle(List.of(message), connection));
-    JdbcInbox inbox = builder(listener).open();
+    JdbcInbox inbox = newInboxBuilder(listener).open();
     return new Inbox(
         inbox.handler((message, connection) -> listener.handle(List.of(message), connection)),
         inbox.batchHandler(listener.takesBatches() ? listener::handle : oneByOne),
@@ -87,7 +87,7 @@ public record JdbcListenerInboxes(
         inbox::close);
   }
 
-  private JdbcInboxBuilder builder(Listener listener) {
+  private JdbcInboxBuilder newInboxBuilder(Listener listener) {
     return configureInbox(listener, database, connection -> {});
   }
 
@@ -97,21 +97,22 @@ public record JdbcListenerInboxes(
    */
   JdbcInboxBuilder configureInbox(
       Listener listener, DataSource target, ManagedTransactions.Work connectionCheck) {
-    Asked asked = transactions.askedBy(listener, this::conflict);
+    Asked asked = transactions.attributesRequestedBy(listener, this::findConflict);
     JdbcInboxBuilder inbox =
         properties
             .applyTo(JdbcInbox.in(target, listener.settings().declared().group()))
-            .transactions(with(asked, connectionCheck));
+            .transactions(transactionsWith(asked, connectionCheck));
     // The inbox must not cut off what @Transactional allows.
-    Duration allowed = Duration.ofSeconds(asked.timeout());
+    Duration allowed = Duration.ofSeconds(asked.timeoutSeconds());
     return allowed.compareTo(properties.timeout()) > 0 ? inbox.timeout(allowed) : inbox;
   }
 
   /** The inbox's transactions with the isolation and timeout that the listener requests. */
-  private ManagedTransactions with(Asked asked, ManagedTransactions.Work connectionCheck) {
-    return usual instanceof PlatformTransactions spring
-        ? spring.with(asked.isolation(), asked.timeout(), connectionCheck)
-        : usual;
+  private ManagedTransactions transactionsWith(
+      Asked asked, ManagedTransactions.Work connectionCheck) {
+    return defaultTransactions instanceof PlatformTransactions spring
+        ? spring.withIsolationAndTimeout(asked.isolation(), asked.timeoutSeconds(), connectionCheck)
+        : defaultTransactions;
   }
 
   /**
@@ -120,26 +121,28 @@ public record JdbcListenerInboxes(
    * @throws IllegalStateException if they do not
    */
   private void requireDatabase(Listener listener) {
-    if (usual instanceof PlatformTransactions spring && spring.excludesDatabase()) {
+    if (defaultTransactions instanceof PlatformTransactions spring && spring.excludesDatabase()) {
       throw listener
           .methods()
           .get(0)
-          .refused(
+          .declarationError(
               "it has an inbox, but the transactions of %s do not include the DataSource, so no message could ever be processed. Make the manager of the DataSource the primary one; with JTA, use a DataSource that enlists its connections"
                   .formatted(spring));
     }
   }
 
   /** If the database is down now, each shared transaction is refused later instead. */
-  private void requireSharing(Listener listener) {
-    if (findProduct().filter(name -> !CommitBlock.canBegin(name) && !name.equals(H2)).isPresent()) {
-      throw listener.sharingRefused(CommitBlock.IMPOSSIBLE);
+  private void requireSharingSupport(Listener listener) {
+    if (findDatabaseProduct()
+        .filter(name -> !CommitBlock.canBegin(name) && !name.equals(H2))
+        .isPresent()) {
+      throw listener.transactionSharingError(CommitBlock.UNSUPPORTED_REASON);
     }
   }
 
   /** H2 is not refused, so that tests can use the properties of production. */
   private int messagesPerTransaction(Listener listener) {
-    if (listener.settings().sharesTransactions() && findProduct().equals(Optional.of(H2))) {
+    if (listener.settings().sharesTransactions() && findDatabaseProduct().equals(Optional.of(H2))) {
       log.warn(
           "{} has messages-per-transaction, but each message gets a transaction of its own, because"
               + " H2 cannot protect a shared one. Use PostgreSQL to test sharing",
@@ -157,18 +160,22 @@ public record JdbcListenerInboxes(
     return listener.settings().messagesPerTransaction();
   }
 
-  private Optional<String> findProduct() {
-    return usual instanceof PlatformTransactions spring ? spring.findProduct() : Optional.empty();
+  private Optional<String> findDatabaseProduct() {
+    return defaultTransactions instanceof PlatformTransactions spring
+        ? spring.findDatabaseProduct()
+        : Optional.empty();
   }
 
-  private @Nullable String conflict(@Nullable TransactionManager named, Asked asked) {
-    if (usual instanceof PlatformTransactions spring) {
-      if (spring.isJta() && asked.isolation() != Asked.USUAL.isolation()) {
+  private @Nullable String findConflict(@Nullable TransactionManager named, Asked asked) {
+    if (defaultTransactions instanceof PlatformTransactions spring) {
+      if (spring.isJta() && asked.isolation() != Asked.DEFAULTS.isolation()) {
         return "has an isolation, which JTA cannot set: remove it, and set it on the data source";
       }
-      return named == null || spring.areOf(named) ? null : ListenerTransactions.OTHER_MANAGER;
+      return named == null || spring.isManagedBy(named)
+          ? null
+          : ListenerTransactions.OTHER_MANAGER_MESSAGE;
     }
-    return asked.equals(Asked.USUAL)
+    return asked.equals(Asked.DEFAULTS)
         ? null
         : "has an isolation or timeout, which the application's own bean of type"
             + " ManagedTransactions would ignore: set them there";

@@ -12,7 +12,7 @@ import javax.sql.DataSource;
 public record JdbcListenerStores(DataSource database, DatabaseProperties routing)
     implements ListenerStores {
   @Override
-  public void check(String what, boolean attempts) {
+  public void requireAvailable(String what, boolean attempts) {
     routing.requireOne(
         database,
         what,
@@ -22,10 +22,10 @@ public record JdbcListenerStores(DataSource database, DatabaseProperties routing
   @Override
   public void applyTo(ConsumerBuilder builder, boolean gaps, boolean attempts) {
     if (gaps) {
-      builder.gapStore(JdbcGapStore.in(SpringConnections.target(database)));
+      builder.gapStore(JdbcGapStore.in(SpringConnections.unwrapProxy(database)));
     }
     if (attempts) {
-      builder.attempts(JdbcAttemptStore.in(SpringConnections.target(database)));
+      builder.attempts(JdbcAttemptStore.in(SpringConnections.unwrapProxy(database)));
     }
   }
 }

@@ -41,10 +41,10 @@ public final class Listener {
   private static final Logger log = LoggerFactory.getLogger(Listener.class);
 
   /** The result of a call that has already finished. */
-  static final CompletionStage<?> DONE = CompletableFuture.completedFuture(null);
+  static final CompletionStage<?> COMPLETED = CompletableFuture.completedFuture(null);
 
   /** In {@link BowlineListener#types}: all types that no other method takes. */
-  private static final String OTHERS = "*";
+  private static final String ALL_OTHER_TYPES = "*";
 
   /** The most names of skipped types that a listener logs. */
   private static final int MAX_LOGGED_TYPES = 100;
@@ -56,7 +56,7 @@ public final class Listener {
 
   /** What is called for a message, or for several if the method takes a list. */
   interface Call {
-    CompletionStage<?> with(List<Received> messages, @Nullable Connection connection)
+    CompletionStage<?> invoke(List<Received> messages, @Nullable Connection connection)
         throws Exception;
   }
 
@@ -73,9 +73,9 @@ public final class Listener {
       Optional<Predicate<Received>> filter)
       implements Call {
     @Override
-    public CompletionStage<?> with(List<Received> messages, @Nullable Connection connection)
+    public CompletionStage<?> invoke(List<Received> messages, @Nullable Connection connection)
         throws Exception {
-      @Nullable Object[] values = arguments.of(messages, connection);
+      @Nullable Object[] values = arguments.resolveAll(messages, connection);
       List<Object> received = new ArrayList<>();
       for (Object value : ReceivedEvents.valuesIn(Arrays.asList(values)).toList()) {
         // From another topic or broker, publishing forwards an event, and need not be a loop.
@@ -85,7 +85,7 @@ public final class Listener {
         if (loops) {
           ReceivedEvents.remember(value);
         }
-        if (loops || arguments.event().isPresent()) {
+        if (loops || arguments.declaredEvent().isPresent()) {
           received.add(value);
         }
       }
@@ -106,18 +106,18 @@ public final class Listener {
      * @throws IllegalStateException if a method is declared wrongly, or a message could reach the
      *     wrong one
      */
-    public List<Listener> of(List<ListenerMethod> methods) {
+    public List<Listener> createListeners(List<ListenerMethod> methods) {
       Map<List<Object>, List<Member>> sharing = new LinkedHashMap<>();
       for (ListenerMethod method : methods) {
-        Member member = member(method);
+        Member member = createMember(method);
         sharing
-            .computeIfAbsent(member.settings.declared().subscription(), any -> new ArrayList<>())
+            .computeIfAbsent(member.settings.declared().subscriptionKey(), any -> new ArrayList<>())
             .add(member);
       }
       List<Listener> listeners = new ArrayList<>();
       for (List<Member> members : sharing.values()) {
         members.forEach(one -> requireSameFilters(one, members.get(0)));
-        if (members.stream().allMatch(one -> isLike(one, members.get(0)))) {
+        if (members.stream().allMatch(one -> takesSameMessages(one, members.get(0)))) {
           checkCompeting(members);
           members.forEach(one -> listeners.add(new Listener(List.of(one))));
         } else {
@@ -127,22 +127,24 @@ public final class Listener {
       return listeners;
     }
 
-    private Member member(ListenerMethod method) {
+    private Member createMember(ListenerMethod method) {
       ListenerArguments arguments = new ListenerArguments(method, sources.get());
       Optional<String> eventTopic = arguments.eventTopic();
       ListenerSettings settings =
           new ListenerSettings(ListenerSettings.Declared.of(method, texts, eventTopic), properties);
-      if (!settings.inbox() && method.takesConnection()) {
-        throw method.refused("it has a Connection, which only inbox = true provides");
+      if (!settings.hasInbox() && method.takesConnection()) {
+        throw method.declarationError("it has a Connection, which only inbox = true provides");
       }
-      if (settings.inbox() && method.isAsynchronous()) {
-        throw method.refused(
+      if (settings.hasInbox() && method.isAsynchronous()) {
+        throw method.declarationError(
             "an inbox commits when the method returns, so its work must not be asynchronous: make"
                 + " it void, without @Async or suspend");
       }
       List<String> types =
-          Arrays.stream(method.listener().types()).map(type -> texts.of(method, type)).toList();
-      arguments.event().ifPresent(event -> requireDeclaredTypes(method, event, types));
+          Arrays.stream(method.annotation().types())
+              .map(type -> texts.resolve(method, type))
+              .toList();
+      arguments.declaredEvent().ifPresent(event -> requireDeclaredTypes(method, event, types));
       return new Member(
           method,
           settings,
@@ -156,12 +158,12 @@ public final class Listener {
   private static void requireDeclaredTypes(
       ListenerMethod method, DeclaredEvent event, List<String> types) {
     if (!types.isEmpty()) {
-      throw method.refused(
+      throw method.declarationError(
           "it has types, but its value has a @BowlineEvent, which names them: move further names to"
               + " its formerTypes");
     }
-    if (event.classes().isEmpty()) {
-      throw method.refused(
+    if (event.classesByTypeName().isEmpty()) {
+      throw method.declarationError(
           "its value is abstract and not sealed, so its classes are not known: seal it, or write a"
               + " method for each class");
     }
@@ -170,21 +172,21 @@ public final class Listener {
   /** A member acknowledges for the whole group what its filter does not pass. */
   private static void requireSameFilters(Member member, Member first) {
     if (!member.settings.declared().filter().equals(first.settings.declared().filter())) {
-      throw member.method.refused(
+      throw member.method.declarationError(
           "it shares group %s with %s, whose filter differs, so each would drop messages of the other: give each method its own group, or both the same filter"
               .formatted(first.settings.declared().group(), first.method));
     }
     if (!member.settings.tags().equals(first.settings.tags())) {
-      throw member.method.refused(
+      throw member.method.declarationError(
           "it shares group %s with %s, whose tags differ, so each would drop messages of the other: give each method its own group, or both the same tags"
               .formatted(first.settings.declared().group(), first.method));
     }
   }
 
   /** Whether two methods take the same messages: then they are two members of their group. */
-  private static boolean isLike(Member one, Member other) {
+  private static boolean takesSameMessages(Member one, Member other) {
     return one.types.equals(other.types)
-        && Objects.equals(one.arguments.value(), other.arguments.value());
+        && Objects.equals(one.arguments.valueType(), other.arguments.valueType());
   }
 
   /**
@@ -192,16 +194,16 @@ public final class Listener {
    * beans of one class, and for a method that is started in the place of another.
    */
   private static void checkCompeting(List<Member> alike) {
-    List<Member> running = alike.stream().filter(one -> one.settings.startsByItself()).toList();
+    List<Member> running = alike.stream().filter(one -> one.settings.isAutoStartup()).toList();
     for (Member member : running) {
       ListenerMethod first = running.get(0).method;
       if (member.method.beanClass() != first.beanClass()
-          || !member.method.declared().equals(first.declared())) {
+          || !member.method.declaredMethod().equals(first.declaredMethod())) {
         String why =
             "%s of group %s takes the same messages, so each method gets only some of them: give each its own group"
                 .formatted(first, member.settings.declared().group());
-        if (!member.arguments.events().isEmpty()) {
-          throw member.method.refused(why);
+        if (!member.arguments.possibleEvents().isEmpty()) {
+          throw member.method.declarationError(why);
         }
         log.warn("{} may miss messages, since {}", member.method, why);
       }
@@ -213,15 +215,15 @@ public final class Listener {
     this.members = members;
     this.settings = first.settings;
     boolean takesAll = members.size() == 1 && first.types.isEmpty();
-    this.routes = takesAll ? TypeRoutes.<Call>empty().otherwise(first) : routes(members);
-    Type value = first.arguments.value();
+    this.routes = takesAll ? TypeRoutes.<Call>empty().otherwise(first) : buildRoutes(members);
+    Type value = first.arguments.valueType();
     this.loneTypes =
         takesAll && value != null
             ? LoneMethodTypes.of(
                 first.method,
                 settings,
                 ResolvableType.forType(value).toClass(),
-                logSkipped(members))
+                newSkipLogger(members))
             : Optional.empty();
     if (takesAll && loneTypes.isEmpty() && settings.skipsUnknownTypes()) {
       log.warn(
@@ -231,39 +233,39 @@ public final class Listener {
     }
   }
 
-  private static TypeRoutes<Call> routes(List<Member> members) {
+  private static TypeRoutes<Call> buildRoutes(List<Member> members) {
     Member first = members.get(0);
-    Consumer<Received> skipped = logSkipped(members);
+    Consumer<Received> skipped = newSkipLogger(members);
     Call skip =
         (messages, connection) -> {
           skipped.accept(messages.get(0));
-          return DONE;
+          return COMPLETED;
         };
     TypeRoutes<Call> routes = TypeRoutes.empty();
     routes = first.settings.skipsUnknownTypes() ? routes.otherwise(skip) : routes;
     Map<String, Member> taken = new HashMap<>();
     for (Member member : members) {
-      requireAlike(member, first);
+      requireSharableConsumer(member, first);
       for (String type : typesOf(member)) {
         Member other = taken.put(type, member);
         if (other != null) {
-          throw member.method.refused(
+          throw member.method.declarationError(
               "%s of group %s also takes the type %s: give each method its own %s"
                   .formatted(
                       other.method,
                       first.settings.declared().group(),
                       type,
-                      member.arguments.events().isEmpty() ? "types = …" : "group"));
+                      member.arguments.possibleEvents().isEmpty() ? "types = …" : "group"));
         }
-        routes = type.equals(OTHERS) ? routes.otherwise(member) : routes.on(type, member);
+        routes = type.equals(ALL_OTHER_TYPES) ? routes.otherwise(member) : routes.on(type, member);
       }
     }
     return routes;
   }
 
   /** Warns only for classes without a declaration, whose type names change with a renaming. */
-  private static Consumer<Received> logSkipped(List<Member> members) {
-    boolean declared = members.stream().noneMatch(one -> one.arguments.events().isEmpty());
+  private static Consumer<Received> newSkipLogger(List<Member> members) {
+    boolean declared = members.stream().noneMatch(one -> one.arguments.possibleEvents().isEmpty());
     Set<String> logged = ConcurrentHashMap.newKeySet();
     return message -> {
       String type =
@@ -275,7 +277,7 @@ public final class Listener {
                     + " (unknown-types=skip). If one should, add that name to {}. Logged once for"
                     + " each type",
                 members.get(0).settings.declared().group(),
-                UserText.escaped(message.id()),
+                UserText.escape(message.id()),
                 message.topic(),
                 type,
                 declared ? "the formerTypes of its event" : "its types");
@@ -283,15 +285,15 @@ public final class Listener {
     };
   }
 
-  private static void requireAlike(Member member, Member first) {
+  private static void requireSharableConsumer(Member member, Member first) {
     ListenerSettings.Declared declared = member.settings.declared();
     if (member.arguments.takesBatches()) {
-      throw member.method.refused(
+      throw member.method.declarationError(
           "the messages of group %s are dispatched by type, and a list could have several types: take one message, or use one method for all"
               .formatted(declared.group()));
     }
     if (!declared.equals(first.settings.declared())) {
-      throw member.method.refused(
+      throw member.method.declarationError(
           "it shares the consumer of group %s with %s, so id, orderPerLane, deadLetters, concurrency and inbox must be the same on both"
               .formatted(declared.group(), first.method));
     }
@@ -299,16 +301,19 @@ public final class Listener {
 
   private static Set<String> typesOf(Member member) {
     Set<String> names = new LinkedHashSet<>(member.types);
-    member.arguments.event().ifPresent(event -> names.addAll(event.classes().keySet()));
+    member
+        .arguments
+        .declaredEvent()
+        .ifPresent(event -> names.addAll(event.classesByTypeName().keySet()));
     if (names.isEmpty()) {
-      if (!(member.arguments.value() instanceof Class<?> type)
+      if (!(member.arguments.valueType() instanceof Class<?> type)
           || type.isArray()
           || type.getName().startsWith("java.")) {
-        throw member.method.refused(
+        throw member.method.declarationError(
             "other methods of group %s read the same topic, and its parameters name no type of message: add types = \"name\", or types = \"*\" for all others"
                 .formatted(member.settings.declared().group()));
       }
-      names.addAll(ListenerValues.byTypeName(type).keySet());
+      names.addAll(ListenerValues.classesByTypeName(type).keySet());
     }
     return names;
   }
@@ -339,10 +344,10 @@ public final class Listener {
     }
     List<String> taken = members.stream().flatMap(one -> typesOf(one).stream()).toList();
     return members.stream()
-        .flatMap(one -> one.arguments.events().stream())
+        .flatMap(one -> one.arguments.possibleEvents().stream())
         .flatMap(DeclaredEvent::siblings)
-        .map(DeclaredEvent::name)
-        .filter(type -> !taken.contains(type) && !taken.contains(OTHERS))
+        .map(DeclaredEvent::typeName)
+        .filter(type -> !taken.contains(type) && !taken.contains(ALL_OTHER_TYPES))
         .distinct()
         .toList();
   }
@@ -364,18 +369,18 @@ public final class Listener {
   /**
    * Calls the method for these messages, and returns a future that completes when its work is done.
    */
-  CompletionStage<?> begin(List<Received> messages, @Nullable Connection connection)
+  CompletionStage<?> handleAsync(List<Received> messages, @Nullable Connection connection)
       throws Exception {
-    return call(select(messages), connection);
+    return dispatchByType(selectAcceptedMessages(messages), connection);
   }
 
-  private List<Received> select(List<Received> messages) {
-    return loneTypes.isPresent() ? loneTypes.get().select(messages) : messages;
+  private List<Received> selectAcceptedMessages(List<Received> messages) {
+    return loneTypes.isPresent() ? loneTypes.get().selectAcceptedMessages(messages) : messages;
   }
 
-  private CompletionStage<?> call(List<Received> selected, @Nullable Connection connection)
-      throws Exception {
-    return selected.isEmpty() ? DONE : routes.of(selected.get(0)).with(selected, connection);
+  private CompletionStage<?> dispatchByType(
+      List<Received> selected, @Nullable Connection connection) throws Exception {
+    return selected.isEmpty() ? COMPLETED : routes.of(selected.get(0)).invoke(selected, connection);
   }
 
   public String group() {
@@ -386,7 +391,8 @@ public final class Listener {
   public void requireNoConnection() {
     for (ListenerMethod method : methods()) {
       if (method.takesConnection()) {
-        throw method.refused("it has a Connection, but its inbox is not in a SQL database");
+        throw method.declarationError(
+            "it has a Connection, but its inbox is not in a SQL database");
       }
     }
   }
@@ -396,23 +402,24 @@ public final class Listener {
    *
    * @param why the obstacle, and how to remove it
    */
-  IllegalStateException sharingRefused(String why) {
+  IllegalStateException transactionSharingError(String why) {
     return methods()
         .get(0)
-        .refused(
+        .declarationError(
             "it has messages-per-transaction=%d, but %s, or set bowline.listeners[%s].messages-per-transaction=1"
                 .formatted(settings.messagesPerTransaction(), why, settings.declared().id()));
   }
 
   /** Calls the method for these messages, and waits for the end of its work. */
   public void handle(List<Received> messages, @Nullable Connection connection) throws Exception {
-    List<Received> selected = select(messages); // an index in a failure refers to this list
+    List<Received> selected =
+        selectAcceptedMessages(messages); // an index in a failure refers to this list
     try {
-      call(selected, connection).toCompletableFuture().get();
+      dispatchByType(selected, connection).toCompletableFuture().get();
     } catch (Exception thrown) {
       throw takesBatches()
-          ? BatchFailures.translated(
-              thrown, selected, settings.inbox() || members.get(0).method.isTransactional())
+          ? BatchFailures.translate(
+              thrown, selected, settings.hasInbox() || members.get(0).method.isTransactional())
           : thrown;
     }
   }

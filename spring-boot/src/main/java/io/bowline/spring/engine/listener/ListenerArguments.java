@@ -36,7 +36,7 @@ import org.springframework.messaging.handler.invocation.HandlerMethodArgumentRes
 /** What a listener method is called with. Every mistake in its parameters ends the start. */
 public final class ListenerArguments {
   /** Packages whose types only the clients of other listeners can provide. */
-  private static final List<String> FOREIGN =
+  private static final List<String> FOREIGN_PACKAGES =
       List.of(
           "org.springframework.kafka.",
           "org.springframework.amqp.",
@@ -51,10 +51,10 @@ public final class ListenerArguments {
 
   private final ListenerMethod method;
   private final Sources sources;
-  private final boolean batches;
+  private final boolean takesBatches;
   private final List<Argument> arguments = new ArrayList<>();
-  private @Nullable Type value;
-  private Optional<DeclaredEvent> event = Optional.empty();
+  private @Nullable Type valueType;
+  private Optional<DeclaredEvent> declaredEvent = Optional.empty();
 
   /**
    * The application's sources of arguments for listener methods.
@@ -63,7 +63,7 @@ public final class ListenerArguments {
    */
   public record Sources(
       ListenerValues values,
-      DerivedHeaders derived,
+      DerivedHeaders derivedHeaders,
       List<HandlerMethodArgumentResolver> resolvers) {
     public static Sources of(
         ListenerValues values,
@@ -82,7 +82,8 @@ public final class ListenerArguments {
   }
 
   private interface Argument {
-    @Nullable Object of(List<Received> messages, @Nullable Connection connection) throws Exception;
+    @Nullable Object resolve(List<Received> messages, @Nullable Connection connection)
+        throws Exception;
   }
 
   /**
@@ -93,47 +94,48 @@ public final class ListenerArguments {
   ListenerArguments(ListenerMethod method, Sources sources) {
     this.method = method;
     this.sources = sources;
-    MethodParameter[] declared = new AnnotatedMethod(method.declared()).getMethodParameters();
+    MethodParameter[] declared = new AnnotatedMethod(method.declaredMethod()).getMethodParameters();
     MethodParameter[] parameters =
-        Arrays.copyOf(declared, declared.length - (method.suspends() ? 1 : 0));
-    this.batches = Arrays.stream(parameters).anyMatch(one -> isList(one) && resolver(one) == null);
-    if (!batches && method.listener().acrossKeys()) {
-      throw method.refused("it has acrossKeys = true, but takes one message: take a List");
+        Arrays.copyOf(declared, declared.length - (method.isSuspendFunction() ? 1 : 0));
+    this.takesBatches =
+        Arrays.stream(parameters).anyMatch(one -> isList(one) && findResolver(one) == null);
+    if (!takesBatches && method.annotation().acrossKeys()) {
+      throw method.declarationError("it has acrossKeys = true, but takes one message: take a List");
     }
     for (MethodParameter parameter : parameters) {
       parameter.initParameterNameDiscovery(new DefaultParameterNameDiscoverer());
-      arguments.add(argument(parameter));
+      arguments.add(createArgument(parameter));
     }
   }
 
   /** Whether the method takes a list of messages. */
   boolean takesBatches() {
-    return batches;
+    return takesBatches;
   }
 
   /** The type into which bodies are read; null if no parameter takes it. */
-  @Nullable Type value() {
-    return value;
+  @Nullable Type valueType() {
+    return valueType;
   }
 
   /** The declaration of the class into which bodies are read, if that has one. */
-  Optional<DeclaredEvent> event() {
-    return event;
+  Optional<DeclaredEvent> declaredEvent() {
+    return declaredEvent;
   }
 
   /**
    * The declared classes that the method's value can have, also below a sealed type without a
    * declaration.
    */
-  List<DeclaredEvent> events() {
-    return value == null
+  List<DeclaredEvent> possibleEvents() {
+    return valueType == null
         ? List.of()
-        : DeclaredEvent.within(ResolvableType.forType(value).toClass()).toList();
+        : DeclaredEvent.allInHierarchy(ResolvableType.forType(valueType).toClass()).toList();
   }
 
   /** The topic that the class of the method's value declares. */
   Optional<String> eventTopic() {
-    return event.map(sources.values.events()::topicOf);
+    return declaredEvent.map(sources.values.events()::topicOf);
   }
 
   /** Whether publishing this value would send it to this topic. */
@@ -143,10 +145,11 @@ public final class ListenerArguments {
         .isPresent();
   }
 
-  @Nullable Object[] of(List<Received> messages, @Nullable Connection connection) throws Exception {
+  @Nullable Object[] resolveAll(List<Received> messages, @Nullable Connection connection)
+      throws Exception {
     @Nullable Object[] all = new Object[arguments.size()];
     for (int i = 0; i < all.length; i++) {
-      all[i] = arguments.get(i).of(messages, connection);
+      all[i] = arguments.get(i).resolve(messages, connection);
     }
     return all;
   }
@@ -155,58 +158,58 @@ public final class ListenerArguments {
     return parameter.getParameterType() == List.class;
   }
 
-  private @Nullable HandlerMethodArgumentResolver resolver(MethodParameter parameter) {
+  private @Nullable HandlerMethodArgumentResolver findResolver(MethodParameter parameter) {
     return sources.resolvers.stream()
         .filter(one -> one.supportsParameter(parameter))
         .findFirst()
         .orElse(null);
   }
 
-  private Argument argument(MethodParameter parameter) {
+  private Argument createArgument(MethodParameter parameter) {
     if (parameter.getParameterType() == Connection.class) {
       return (messages, connection) -> connection;
     }
-    HandlerMethodArgumentResolver resolver = resolver(parameter);
-    if (batches && (resolver != null || !isList(parameter))) {
-      throw method.refused(
+    HandlerMethodArgumentResolver resolver = findResolver(parameter);
+    if (takesBatches && (resolver != null || !isList(parameter))) {
+      throw method.declarationError(
           "it has parameters for one message beside those for a list of messages: take headers and"
               + " keys from a List<Received>");
     }
     if (resolver != null) {
-      Function<Received, Map<String, Object>> derived = derivedFor(parameter);
+      Function<Received, Map<String, Object>> derived = derivedHeadersFor(parameter);
       return (messages, connection) ->
-          resolved(resolver, parameter, messages.get(0), derived.apply(messages.get(0)));
+          resolveWith(resolver, parameter, messages.get(0), derived.apply(messages.get(0)));
     }
     ResolvableType type =
         ResolvableType.forType(
             GenericTypeResolver.resolveType(
                 parameter.getGenericParameterType(), method.beanClass()));
     Function<Received, @Nullable Object> one =
-        element(parameter, batches ? type.getGeneric() : type);
-    return batches
+        createElementReader(parameter, takesBatches ? type.getGeneric() : type);
+    return takesBatches
         ? (messages, connection) -> messages.stream().map(one).toList()
         : (messages, connection) -> one.apply(messages.get(0));
   }
 
-  private Function<Received, Map<String, Object>> derivedFor(MethodParameter parameter) {
+  private Function<Received, Map<String, Object>> derivedHeadersFor(MethodParameter parameter) {
     Header header = parameter.getParameterAnnotation(Header.class);
     if (header == null) {
-      return sources.derived::all;
+      return sources.derivedHeaders::deriveAll;
     }
     String name = header.name().isEmpty() ? parameter.getParameterName() : header.name();
     if (name == null) {
-      throw method.refused("a @Header has no name: name it, or compile with -parameters");
+      throw method.declarationError("a @Header has no name: name it, or compile with -parameters");
     }
-    if (name.matches(FOREIGN_HEADERS) && !DerivedHeaders.has(name)) {
-      throw method.refused(
+    if (name.matches(FOREIGN_HEADERS) && !DerivedHeaders.isDerived(name)) {
+      throw method.declarationError(
           "no message has the @Header %s: take the id, the attempt and the broker's properties from a parameter of type Received"
               .formatted(name));
     }
     Class<?> type = parameter.nestedIfOptional().getNestedParameterType();
-    return message -> sources.derived.named(name, type, message);
+    return message -> sources.derivedHeaders.deriveHeader(name, type, message);
   }
 
-  private @Nullable Object resolved(
+  private @Nullable Object resolveWith(
       HandlerMethodArgumentResolver resolver,
       MethodParameter parameter,
       Received message,
@@ -236,46 +239,48 @@ public final class ListenerArguments {
     }
   }
 
-  private Function<Received, @Nullable Object> element(
+  private Function<Received, @Nullable Object> createElementReader(
       MethodParameter parameter, ResolvableType type) {
     Class<?> raw = type.toClass();
     if (raw == Received.class) {
       return message -> message;
     }
-    if (FOREIGN.stream().anyMatch(raw.getName()::startsWith)) {
-      throw method.refused(
+    if (FOREIGN_PACKAGES.stream().anyMatch(raw.getName()::startsWith)) {
+      throw method.declarationError(
           "Bowline cannot give it a %s: take the value, and a Received for key, headers and position. The message is acknowledged when the method returns"
               .formatted(raw.getName()));
     }
     if (raw != Message.class) {
-      return value(parameter, type.getType());
+      return createValueReader(parameter, type.getType());
     }
     Type payload = type.getGeneric().resolve() == null ? byte[].class : type.getGeneric().getType();
-    Function<Received, @Nullable Object> reader = value(parameter, payload);
+    Function<Received, @Nullable Object> reader = createValueReader(parameter, payload);
     return message ->
         SpringMessages.of(
             message,
             sources.values.headers(message),
-            sources.derived.all(message),
+            sources.derivedHeaders.deriveAll(message),
             Objects.requireNonNullElse(reader.apply(message), message.body()));
   }
 
-  private Function<Received, @Nullable Object> value(MethodParameter parameter, Type type) {
+  private Function<Received, @Nullable Object> createValueReader(
+      MethodParameter parameter, Type type) {
     if (type instanceof TypeVariable<?> || type == ResolvableType.NONE.getType()) {
-      throw method.refused(
+      throw method.declarationError(
           "the type of its value is not known: name it, in the method or where %s extends its superclass"
               .formatted(method.beanClass().getSimpleName()));
     }
-    if (value != null) {
-      throw method.refused("it has several parameters for the value of one message");
+    if (valueType != null) {
+      throw method.declarationError("it has several parameters for the value of one message");
     }
     Payload payload = parameter.getParameterAnnotation(Payload.class);
     if (payload != null && !payload.expression().isEmpty()) {
-      throw method.refused("@Payload with an expression is not supported: take the whole value");
+      throw method.declarationError(
+          "@Payload with an expression is not supported: take the whole value");
     }
-    value = type;
-    event = DeclaredEvent.of(ResolvableType.forType(type).toClass());
-    Function<Received, Object> reader = sources.values.reader(method, parameter, type);
+    valueType = type;
+    declaredEvent = DeclaredEvent.of(ResolvableType.forType(type).toClass());
+    Function<Received, Object> reader = sources.values.createReader(method, parameter, type);
     boolean optional = payload != null && !payload.required();
     return message -> optional && message.body().length == 0 ? null : reader.apply(message);
   }

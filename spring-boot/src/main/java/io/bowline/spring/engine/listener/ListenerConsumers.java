@@ -39,10 +39,10 @@ public record ListenerConsumers(
     TopicClaims claims) {
 
   /** The most topics of one pattern. */
-  private static final int MOST_MATCHES = 100;
+  private static final int MAX_TOPICS_PER_PATTERN = 100;
 
   /** Checks new listeners, before any of them starts. */
-  public void admit(List<Listener> listeners) {
+  public void validateAndRegister(List<Listener> listeners) {
     listeners.forEach(one -> requireStores(one.settings()));
     listeners.forEach(this::claimTopics);
     if (!listeners.isEmpty()) {
@@ -50,25 +50,25 @@ public record ListenerConsumers(
               brokers.topics(),
               customizers.stream().findAny().isPresent(),
               interceptors.stream().findAny().isPresent())
-          .admit(listeners);
+          .registerAndValidate(listeners);
     }
     listeners.stream()
         .filter(one -> one.settings().sharesTransactions())
-        .forEach(this::requireShareable);
-    List<Listener> withInbox = listeners.stream().filter(one -> one.settings().inbox()).toList();
+        .forEach(this::requireTransactionSharing);
+    List<Listener> withInbox = listeners.stream().filter(one -> one.settings().hasInbox()).toList();
     if (!withInbox.isEmpty()) {
-      inboxes(withInbox.get(0)).admit(withInbox);
+      requireInboxes(withInbox.get(0)).validateAndRegister(withInbox);
     }
     listeners.stream()
         .filter(one -> one.settings().retryStore().isUsed())
-        .forEach(this::requireStorable);
+        .forEach(this::requireUsableRetryStore);
     listeners.stream()
         .filter(one -> !one.settings().tags().passesAll() || one.filter().isPresent())
         .flatMap(one -> one.methods().stream())
-        .forEach(ListenerConsumers::requireNoGuard);
+        .forEach(ListenerConsumers::requireNoVersionGuard);
     listeners.stream()
         .map(Listener::settings)
-        .filter(ListenerSettings::hasStart)
+        .filter(ListenerSettings::hasStartPosition)
         .map(ListenerSettings::declared)
         .filter(
             one ->
@@ -86,7 +86,7 @@ public record ListenerConsumers(
         throw listener
             .methods()
             .get(0)
-            .refused(
+            .declarationError(
                 "it names its queue, and bowline.topics gives group %s of %s further queues without a consumer: remove the group there, and delete those queues once they are empty"
                     .formatted(declared.group(), topic));
       }
@@ -103,34 +103,36 @@ public record ListenerConsumers(
                 + " needs spring-jdbc and one DataSource. Set another store in a"
                 + " ConsumerCustomizer");
       }
-      available.check(what, listener.storesAttempts());
+      available.requireAvailable(what, listener.storesAttempts());
     }
   }
 
-  private void requireShareable(Listener listener) {
+  private void requireTransactionSharing(Listener listener) {
     if (listener.takesBatches()) {
-      throw listener.sharingRefused("it takes a List, whose size batch sets. Take one message");
+      throw listener.transactionSharingError(
+          "it takes a List, whose size batch sets. Take one message");
     }
-    if (!listener.settings().inbox()) {
-      throw listener.sharingRefused("it has no inbox, whose transaction that is. Set inbox = true");
+    if (!listener.settings().hasInbox()) {
+      throw listener.transactionSharingError(
+          "it has no inbox, whose transaction that is. Set inbox = true");
     }
-    if (!inboxes(listener).canShareTransactions()) {
-      throw listener.sharingRefused(
+    if (!requireInboxes(listener).canShareTransactions()) {
+      throw listener.transactionSharingError(
           "its inbox is in MongoDB, or has the application's own bean of type ManagedTransactions."
               + " Use a DataSource with Spring's transaction manager");
     }
   }
 
-  private static void requireNoGuard(ListenerMethod filtered) {
+  private static void requireNoVersionGuard(ListenerMethod filtered) {
     if (filtered.hasDependency(JdbcVersionGuard.class)) {
-      throw filtered.refused(
+      throw filtered.declarationError(
           "it has tags or a filter, but its bean has a version guard, which also awaits the"
               + " versions that are left out. Check Received.tag() or the value in the guard's"
               + " handler instead, or move the guard to another bean");
     }
   }
 
-  private void requireStorable(Listener listener) {
+  private void requireUsableRetryStore(Listener listener) {
     ListenerSettings settings = listener.settings();
     ListenerRetryStore use = settings.retryStore();
     // A customizer may change the back-off; the builder then checks the result.
@@ -139,32 +141,32 @@ public record ListenerConsumers(
     }
     for (ListenerMethod method : listener.methods()) {
       if (method.hasDependency(JdbcVersionGuard.class)) {
-        throw method.refused(
+        throw method.declarationError(
             "%s gives it a retry store, but its bean has a version guard, which awaits messages that the store would queue behind the waiting one. Use inbox = true instead, move the guard to another bean, or %s"
-                .formatted(use.property(), use.exemption()));
+                .formatted(use.enablingProperty(), use.describeHowToDisable()));
       }
     }
     if (retryStores.getIfAvailable() == null) {
       throw new IllegalStateException(
           "%s gives %s a retry store, which needs spring-jdbc and one DataSource, or a bean of type RetryStore, such as an InMemoryRetryStore in tests. MongoDB has no retry store"
-              .formatted(use.property(), listener));
+              .formatted(use.enablingProperty(), listener));
     }
   }
 
   /** Starts a listener: at once, or later if the broker is unreachable. */
   public LateStart<RunningListener> start(Listener listener) {
-    if (!brokers.areKnown()) {
+    if (!brokers.hasBroker()) {
       throw new IllegalStateException(
           listener + " has @BowlineListener, and there is no broker: set bowline.address");
     }
-    ListenerInboxes opener = listener.settings().inbox() ? inboxes(listener) : null;
+    ListenerInboxes opener = listener.settings().hasInbox() ? requireInboxes(listener) : null;
     List<String> needed = tablesOf(listener.settings(), opener);
     tables.ifAvailable(required -> required.add(needed));
     return brokers.start(
         "consumer of " + listener,
         () -> {
-          tables.ifAvailable(required -> required.holdWhileMissing(needed));
-          return open(listener, opener);
+          tables.ifAvailable(required -> required.throwIfStillMissing(needed));
+          return startListener(listener, opener);
         });
   }
 
@@ -187,20 +189,20 @@ public record ListenerConsumers(
   /** Stops these listeners at the end of the application, within the time that they have. */
   public void stop(List<ListenerRun> runs) {
     runs.stream()
-        .map(run -> closedWithin(run.listener))
+        .map(run -> closeTimeoutOf(run.listener))
         .max(Comparator.naturalOrder())
         .ifPresent(
             longest ->
                 brokers
-                    .shutdown()
+                    .shutdownTime()
                     .stopListeners(longest, () -> AtOnce.close(runs, ListenerRun::stop)));
   }
 
-  private Duration closedWithin(Listener listener) {
-    return listener.settings().closedWithin(brokers.shutdown().forCalls());
+  private Duration closeTimeoutOf(Listener listener) {
+    return listener.settings().closeTimeout(brokers.shutdownTime().callTimeout());
   }
 
-  private ListenerInboxes inboxes(Listener listener) {
+  private ListenerInboxes requireInboxes(Listener listener) {
     ListenerInboxes opener = inboxes.getIfAvailable();
     if (opener == null) {
       throw new IllegalStateException(
@@ -212,7 +214,7 @@ public record ListenerConsumers(
     return opener;
   }
 
-  private RunningListener open(Listener listener, @Nullable ListenerInboxes opener) {
+  private RunningListener startListener(Listener listener, @Nullable ListenerInboxes opener) {
     ListenerSettings settings = listener.settings();
     ListenerSettings.Declared declared = settings.declared();
     Bowline broker = brokers.get(declared.broker());
@@ -222,10 +224,10 @@ public record ListenerConsumers(
     Optional<Integer> concurrency =
         opener == null ? settings.concurrency() : opener.concurrency(settings);
     ListenerInboxes.Inbox inbox = opener == null ? null : opener.open(listener);
-    boolean limitsEachDatabase = inbox != null && inbox.single() instanceof RoutedInbox;
+    boolean limitsEachDatabase = inbox != null && inbox.messageHandler() instanceof RoutedInbox;
     Optional<SharedConcurrency> shared =
         concurrency
-            .filter(any -> declared.topics().maybeSeveral() && !limitsEachDatabase)
+            .filter(any -> declared.topics().mayHaveSeveralTopics() && !limitsEachDatabase)
             .map(calls -> new SharedConcurrency(calls, System::nanoTime));
 
     RunningListener.Topics topics =
@@ -233,12 +235,12 @@ public record ListenerConsumers(
           @Override
           public List<String> list() {
             return declared.topics().isPattern()
-                ? matching(broker, listener)
+                ? listMatchingTopics(broker, listener)
                 : declared.topics().names();
           }
 
           @Override
-          public ReliableConsumer consume(String topic, boolean isNew) {
+          public ReliableConsumer startConsumer(String topic, boolean isNew) {
             claims.claim(listener, topic);
             declared
                 .topics()
@@ -249,13 +251,13 @@ public record ListenerConsumers(
             concurrency.ifPresent(builder::concurrency);
             shared.ifPresent(builder::concurrencySharedBy);
             applyBeans(builder, listener);
-            return start(builder, listener, inbox);
+            return startWithHandler(builder, listener, inbox);
           }
         };
-    return RunningListener.start(listener, topics, inbox, closedWithin(listener));
+    return RunningListener.start(listener, topics, inbox, closeTimeoutOf(listener));
   }
 
-  private static List<String> matching(Bowline broker, Listener listener) {
+  private static List<String> listMatchingTopics(Bowline broker, Listener listener) {
     String pattern = listener.settings().declared().topics().pattern();
     String deadLetters = listener.settings().deadLetters().orElse("");
     List<String> found =
@@ -263,13 +265,13 @@ public record ListenerConsumers(
             .filter(Pattern.compile(pattern).asMatchPredicate())
             .filter(topic -> !topic.equals(deadLetters))
             .toList();
-    if (found.size() > MOST_MATCHES) {
+    if (found.size() > MAX_TOPICS_PER_PATTERN) {
       throw listener
           .methods()
           .get(0)
-          .refused(
+          .declarationError(
               "its topicPattern %s matches %d topics, and each needs a consumer: narrow it to %d"
-                  .formatted(pattern, found.size(), MOST_MATCHES));
+                  .formatted(pattern, found.size(), MAX_TOPICS_PER_PATTERN));
     }
     return found;
   }
@@ -288,36 +290,36 @@ public record ListenerConsumers(
     if (listener.settings().retryStore().isUsed()) {
       listener.settings().retryStore().applyTo(builder, retryStores.getObject());
     }
-    BowlineListener annotation = listener.methods().get(0).listener();
+    BowlineListener annotation = listener.methods().get(0).annotation();
     interceptors.orderedStream().forEach(builder::intercept);
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
   }
 
-  private static ReliableConsumer start(
+  private static ReliableConsumer startWithHandler(
       ConsumerBuilder builder, Listener listener, ListenerInboxes.@Nullable Inbox inbox) {
-    if (inbox != null && inbox.single() instanceof RoutedInbox routed) {
+    if (inbox != null && inbox.messageHandler() instanceof RoutedInbox routed) {
       return routed.startConsumer(builder);
     }
     if (inbox != null && listener.settings().sharesTransactions()) {
       return builder.startSharingTransactions(
-          inbox.messagesPerTransaction(), inbox.batches(), listener::sharingRefused);
+          inbox.messagesPerTransaction(), inbox.batchHandler(), listener::transactionSharingError);
     }
     if (inbox != null) {
       return listener.takesBatches()
-          ? startBatches(builder, listener, inbox.batches())
-          : builder.start(inbox.single());
+          ? startBatches(builder, listener, inbox.batchHandler())
+          : builder.start(inbox.messageHandler());
     }
     if (listener.takesBatches()) {
       return startBatches(builder, listener, messages -> listener.handle(messages, null));
     }
     return listener.isAsynchronous()
-        ? builder.startAsync(message -> listener.begin(List.of(message), null))
+        ? builder.startAsync(message -> listener.handleAsync(List.of(message), null))
         : builder.start(message -> listener.handle(List.of(message), null));
   }
 
   private static ReliableConsumer startBatches(
       ConsumerBuilder builder, Listener listener, BatchHandler handler) {
-    BowlineListener annotation = listener.methods().get(0).listener();
+    BowlineListener annotation = listener.methods().get(0).annotation();
     return annotation.acrossKeys() || listener.settings().batchesLanes()
         ? builder.startBatchesAcrossKeys(annotation.batch(), handler)
         : builder.startBatches(annotation.batch(), handler);

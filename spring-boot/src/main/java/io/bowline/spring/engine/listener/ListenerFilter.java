@@ -25,7 +25,7 @@ final class ListenerFilter {
       return Optional.empty();
     }
     if (!beans.containsBean(name) || !(beans.getBean(name) instanceof Predicate<?> bean)) {
-      throw method.refused(
+      throw method.declarationError(
           "its filter %s is no bean of type Predicate: declare one that is true for the messages to handle. A RecordFilterStrategy says the opposite"
               .formatted(name));
     }
@@ -35,19 +35,20 @@ final class ListenerFilter {
           beans.getMergedBeanDefinition(name).getResolvableType().as(Predicate.class).getGeneric();
     }
     if (tested.toClass() == Object.class) {
-      throw method.refused(
+      throw method.declarationError(
           "its filter %s does not say what it tests: declare it as Predicate<Received>, or as a Predicate of the value's class"
               .formatted(name));
     }
     Function<Received, Object> reader =
         tested.toClass() == Received.class
             ? message -> message
-            : values.decoder(method, tested.hasGenerics() ? tested.getType() : tested.toClass());
+            : values.createDecoder(
+                method, tested.hasGenerics() ? tested.getType() : tested.toClass());
     // A message of another type is left to the method for that type, or to unknown-types.
     Optional<DeclaredEvent> declared = DeclaredEvent.of(tested.toClass());
     return Optional.of(
         message ->
-            declared.flatMap(event -> event.mismatch(message)).isPresent()
+            declared.flatMap(event -> event.findTypeMismatch(message)).isPresent()
                 || ((Predicate<Object>) bean).test(reader.apply(message)));
   }
 }

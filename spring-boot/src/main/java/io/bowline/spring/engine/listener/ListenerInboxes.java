@@ -13,23 +13,29 @@ public interface ListenerInboxes {
    *
    * @param messagesPerTransaction the most messages of a listener of single ones that {@code
    *     batchHandler} may get
-   * @param close ends its background work
+   * @param closeAction ends its background work
    */
-  record Inbox(Handler single, BatchHandler batches, int messagesPerTransaction, Runnable close) {}
+  record Inbox(
+      Handler messageHandler,
+      BatchHandler batchHandler,
+      int messagesPerTransaction,
+      Runnable closeAction) {}
 
   /**
    * Takes listeners with an inbox, before any of them starts.
    *
    * @throws IllegalStateException if the inbox of one cannot work as it is declared
    */
-  void admit(List<Listener> listeners);
+  void validateAndRegister(List<Listener> listeners);
 
   /** The concurrency of a listener with an inbox; empty for the consumer's default. */
   default Optional<Integer> concurrency(ListenerSettings settings) {
     return settings.concurrency();
   }
 
-  /** Whether {@link Inbox#batches} can call a listener of single messages for each of a batch. */
+  /**
+   * Whether {@link Inbox#batchHandler} can call a listener of single messages for each of a batch.
+   */
   default boolean canShareTransactions() {
     return false;
   }

@@ -27,17 +27,17 @@ import reactor.core.publisher.Mono;
  * A method with {@link BowlineListener} on its bean, and how its result is awaited. Thread-safe.
  */
 public final class ListenerMethod {
-  private static final String MONO = "reactor.core.publisher.Mono";
+  private static final String MONO_CLASS = "reactor.core.publisher.Mono";
 
   /** Packages whose annotations do nothing on a listener of Bowline. */
-  private static final List<String> FOREIGN =
+  private static final List<String> FOREIGN_PACKAGES =
       List.of("org.springframework.kafka.", "org.springframework.amqp.");
 
   private final Object bean;
   private final Class<?> beanClass;
-  private final Method declared;
-  private final Method invocable;
-  private final BowlineListener listener;
+  private final Method declaredMethod;
+  private final Method invocableMethod;
+  private final BowlineListener listenerAnnotation;
 
   /**
    * A method of a bean.
@@ -45,24 +45,24 @@ public final class ListenerMethod {
    * @throws IllegalStateException if a message could be acknowledged before its work is done, or an
    *     annotation of the method would be ignored
    */
-  ListenerMethod(Object bean, Method declared, BowlineListener listener) {
+  ListenerMethod(Object bean, Method declaredMethod, BowlineListener listenerAnnotation) {
     this.bean = bean;
     this.beanClass = AopUtils.getTargetClass(bean);
-    this.declared = declared;
-    this.invocable = invocable(bean, declared);
-    this.listener = listener;
-    if (AopUtils.isCglibProxy(bean) && Modifier.isFinal(declared.getModifiers())) {
-      throw refused(
+    this.declaredMethod = declaredMethod;
+    this.invocableMethod = findInvocableMethod(bean, declaredMethod);
+    this.listenerAnnotation = listenerAnnotation;
+    if (AopUtils.isCglibProxy(bean) && Modifier.isFinal(declaredMethod.getModifiers())) {
+      throw declarationError(
           "it is final, and would run on the proxy of its bean, whose fields are null: remove"
               + " final");
     }
     checkResult();
     checkAnnotations();
-    ReflectionUtils.makeAccessible(invocable);
+    ReflectionUtils.makeAccessible(invocableMethod);
   }
 
   /** A JDK proxy has the method of a generic interface only with the erased parameters. */
-  private static Method invocable(Object bean, Method declared) {
+  private static Method findInvocableMethod(Object bean, Method declared) {
     if (AopUtils.isJdkDynamicProxy(bean)) {
       for (Method bridge : declared.getDeclaringClass().getMethods()) {
         if (bridge.isBridge() && BridgeMethodResolver.findBridgedMethod(bridge).equals(declared)) {
@@ -81,35 +81,36 @@ public final class ListenerMethod {
   }
 
   private void checkResult() {
-    if (suspends() && !SuspendCall.returnsUnit(declared)) {
-      throw refused(
+    if (isSuspendFunction() && !SuspendCall.returnsUnit(declaredMethod)) {
+      throw declarationError(
           "it returns a value, which would be lost: give the suspend fun a body in braces, and no"
               + " return type");
     }
-    if (declared.getReturnType() != void.class && !isAsynchronous()) {
-      throw refused(
+    if (declaredMethod.getReturnType() != void.class && !isAsynchronous()) {
+      throw declarationError(
           "it returns a value, which would be lost: make it void, or return a CompletionStage or a"
               + " Mono");
     }
     boolean async =
-        AnnotatedElementUtils.hasAnnotation(declared, Async.class)
+        AnnotatedElementUtils.hasAnnotation(declaredMethod, Async.class)
             || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class)
-            || AnnotatedElementUtils.hasAnnotation(declared.getDeclaringClass(), Async.class);
-    if (async && (suspends() || !isAsynchronous())) {
-      throw refused(
+            || AnnotatedElementUtils.hasAnnotation(declaredMethod.getDeclaringClass(), Async.class);
+    if (async && (isSuspendFunction() || !isAsynchronous())) {
+      throw declarationError(
           "with @Async it returns before its work is done, and a failure would be acknowledged:"
               + " remove @Async and set concurrency, or return a CompletableFuture");
     }
   }
 
   private void checkAnnotations() {
-    if (AnnotatedElementUtils.hasAnnotation(declared, SendTo.class)) {
-      throw refused("@SendTo is not supported: send from within the method, best by the outbox");
+    if (AnnotatedElementUtils.hasAnnotation(declaredMethod, SendTo.class)) {
+      throw declarationError(
+          "@SendTo is not supported: send from within the method, best by the outbox");
     }
-    for (Annotation annotation : declared.getAnnotations()) {
+    for (Annotation annotation : declaredMethod.getAnnotations()) {
       Class<?> type = annotation.annotationType();
       if (isForeign(type) && !type.getSimpleName().matches(".*Listeners?")) {
-        throw refused(
+        throw declarationError(
             "@%s would be ignored: remove it, and see deadLetters, types and bowline.listener.retry"
                 .formatted(type.getSimpleName()));
       }
@@ -117,16 +118,16 @@ public final class ListenerMethod {
   }
 
   private static boolean isForeign(Class<?> type) {
-    return FOREIGN.stream().anyMatch(type.getName()::startsWith);
+    return FOREIGN_PACKAGES.stream().anyMatch(type.getName()::startsWith);
   }
 
-  BowlineListener listener() {
-    return listener;
+  BowlineListener annotation() {
+    return listenerAnnotation;
   }
 
   /** The method as the class of the bean declares it. */
-  Method declared() {
-    return declared;
+  Method declaredMethod() {
+    return declaredMethod;
   }
 
   /** The bean's own class, not that of a proxy. */
@@ -135,20 +136,20 @@ public final class ListenerMethod {
   }
 
   boolean takesConnection() {
-    return List.of(declared.getParameterTypes()).contains(Connection.class);
+    return List.of(declaredMethod.getParameterTypes()).contains(Connection.class);
   }
 
   /** Whether the method returns before its work is done. */
   boolean isAsynchronous() {
-    Class<?> result = declared.getReturnType();
-    return suspends()
+    Class<?> result = declaredMethod.getReturnType();
+    return isSuspendFunction()
         || CompletionStage.class.isAssignableFrom(result)
-        || result.getName().equals(MONO);
+        || result.getName().equals(MONO_CLASS);
   }
 
   /** Whether the method or its class has the {@code @Transactional} of Spring or of Jakarta. */
   boolean isTransactional() {
-    return Stream.of(declared, beanClass)
+    return Stream.of(declaredMethod, beanClass)
         .flatMap(place -> MergedAnnotations.from(place, SearchStrategy.TYPE_HIERARCHY).stream())
         .anyMatch(annotation -> annotation.getType().getSimpleName().equals("Transactional"));
   }
@@ -157,16 +158,16 @@ public final class ListenerMethod {
    * Whether the method is a {@code suspend fun} of Kotlin, whose last parameter is its
    * continuation.
    */
-  boolean suspends() {
-    Class<?>[] types = declared.getParameterTypes();
+  boolean isSuspendFunction() {
+    Class<?>[] types = declaredMethod.getParameterTypes();
     return types.length > 0
         && types[types.length - 1].getName().equals("kotlin.coroutines.Continuation");
   }
 
   /** Calls the method by reflection, and rethrows its exception unwrapped. */
-  @Nullable Object call(@Nullable Object[] arguments) throws Exception {
+  @Nullable Object invokeDirectly(@Nullable Object[] arguments) throws Exception {
     try {
-      return invocable.invoke(bean, arguments);
+      return invocableMethod.invoke(bean, arguments);
     } catch (InvocationTargetException thrown) {
       ReflectionUtils.rethrowException(thrown.getTargetException());
       throw thrown;
@@ -175,12 +176,12 @@ public final class ListenerMethod {
 
   /** Calls the method, and returns a future that completes when its work is done. */
   CompletionStage<?> invoke(@Nullable Object[] arguments) throws Exception {
-    if (suspends()) {
+    if (isSuspendFunction()) {
       return SuspendCall.start(this, arguments);
     }
-    Object result = call(arguments);
+    Object result = invokeDirectly(arguments);
     if (!isAsynchronous()) {
-      return Listener.DONE;
+      return Listener.COMPLETED;
     }
     if (result == null) {
       throw new IllegalStateException(this + " returned null, so it is not known when it is done");
@@ -196,13 +197,13 @@ public final class ListenerMethod {
   }
 
   /** The error for a mistake in the method's declaration. */
-  public IllegalStateException refused(String why) {
+  public IllegalStateException declarationError(String why) {
     return new IllegalStateException(
-        "%s cannot handle messages, since %s".formatted(declared.toGenericString(), why));
+        "%s cannot handle messages, since %s".formatted(declaredMethod.toGenericString(), why));
   }
 
   @Override
   public String toString() {
-    return beanClass.getSimpleName() + "." + declared.getName();
+    return beanClass.getSimpleName() + "." + declaredMethod.getName();
   }
 }

@@ -200,7 +200,7 @@ public record ListenerProperties(
   /** The settings for this id only; null if it has none. */
   @Nullable Settings own(String id) {
     return listeners.entrySet().stream()
-        .filter(entry -> relaxed(entry.getKey()).equals(relaxed(id)))
+        .filter(entry -> normalizeId(entry.getKey()).equals(normalizeId(id)))
         .map(Map.Entry::getValue)
         .findFirst()
         .orElse(null);
@@ -209,7 +209,7 @@ public record ListenerProperties(
   /** Fails for settings of an id that no listener has. */
   public void requireUsed(Set<String> ids) {
     for (String id : listeners.keySet()) {
-      if (ids.stream().noneMatch(known -> relaxed(known).equals(relaxed(id)))) {
+      if (ids.stream().noneMatch(known -> normalizeId(known).equals(normalizeId(id)))) {
         throw new IllegalStateException(
             "bowline.listeners.%s would be ignored, since no listener has this id. The ids are %s; write one with dots as bowline.listeners[a.b]"
                 .formatted(id, ids));
@@ -221,7 +221,7 @@ public record ListenerProperties(
    * Ignores the case and separators of an id, which the name of an environment variable cannot
    * express.
    */
-  private static String relaxed(String id) {
+  private static String normalizeId(String id) {
     return id.toLowerCase(Locale.ROOT).replaceAll("[-_.]", "");
   }
 }

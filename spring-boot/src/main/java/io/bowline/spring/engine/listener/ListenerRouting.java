@@ -14,7 +14,7 @@ import org.springframework.core.env.Environment;
  * connection before that takes effect, so the listener would change the primary database.
  */
 final class ListenerRouting {
-  private static final String DS = "com.baomidou.dynamic.datasource.annotation.DS";
+  private static final String DS_ANNOTATION = "com.baomidou.dynamic.datasource.annotation.DS";
 
   private ListenerRouting() {}
 
@@ -22,7 +22,7 @@ final class ListenerRouting {
     String primary = environment.getProperty("spring.datasource.dynamic.primary", "master");
     String chosen = findChosenDatabase(method).orElse(primary);
     if (!chosen.isEmpty() && !chosen.equals(primary)) {
-      throw method.refused(
+      throw method.declarationError(
           "it has an inbox, whose transaction begins before @DS(\"%s\") takes effect, so its changes would go to the database %s. Remove @DS, and choose the database with BowlineDatabases.routeInboxes, or remove the inbox"
               .formatted(chosen, primary));
     }
@@ -30,15 +30,17 @@ final class ListenerRouting {
 
   static void requireNoOwnRouting(ListenerMethod method) {
     if (findChosenDatabase(method).isPresent()) {
-      throw method.refused(
+      throw method.declarationError(
           "it has an inbox, whose database BowlineDatabases.routeInboxes chooses, so its @DS would"
               + " be ignored. Remove @DS");
     }
   }
 
   private static Optional<String> findChosenDatabase(ListenerMethod method) {
-    return Stream.<AnnotatedElement>of(method.declared(), method.beanClass())
-        .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).get(DS))
+    return Stream.<AnnotatedElement>of(method.declaredMethod(), method.beanClass())
+        .map(
+            element ->
+                MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).get(DS_ANNOTATION))
         .filter(MergedAnnotation::isPresent)
         .map(annotation -> annotation.getString("value"))
         .findFirst();

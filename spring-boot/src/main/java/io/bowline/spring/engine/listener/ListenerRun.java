@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 public final class ListenerRun {
   public final Listener listener;
   private final Supplier<LateStart<RunningListener>> starter;
-  private volatile @Nullable LateStart<RunningListener> running;
-  private boolean wanted;
-  private @Nullable String paused;
+  private volatile @Nullable LateStart<RunningListener> currentStart;
+  private boolean startRequested;
+  private @Nullable String pauseReason;
 
   public ListenerRun(Listener listener, Supplier<LateStart<RunningListener>> starter) {
     this.listener = listener;
@@ -29,34 +29,34 @@ public final class ListenerRun {
    * The start of the listener, which may still wait for the broker; empty while the listener is
    * stopped.
    */
-  public Optional<LateStart<RunningListener>> running() {
-    return Optional.ofNullable(running);
+  public Optional<LateStart<RunningListener>> currentStart() {
+    return Optional.ofNullable(currentStart);
   }
 
   public List<ReliableConsumer> consumers() {
-    return started().map(RunningListener::consumers).orElse(List.of());
+    return startedListener().map(RunningListener::consumers).orElse(List.of());
   }
 
-  private Optional<RunningListener> started() {
-    return running().flatMap(LateStart::started);
+  private Optional<RunningListener> startedListener() {
+    return currentStart().flatMap(LateStart::started);
   }
 
   /** Starts the listener; if it is paused, that is left to {@link #resume}. */
   public synchronized void start() {
-    started().ifPresent(RunningListener::listNow);
-    if (running == null && paused == null) {
-      running = starter.get();
+    startedListener().ifPresent(RunningListener::listNow);
+    if (currentStart == null && pauseReason == null) {
+      currentStart = starter.get();
     }
-    wanted = true;
+    startRequested = true;
   }
 
   /** Stops the listener, and waits for its handlers. A paused listener stays paused. */
   public void stop() {
     LateStart<RunningListener> stopped;
     synchronized (this) {
-      wanted = false;
-      stopped = running;
-      running = null;
+      startRequested = false;
+      stopped = currentStart;
+      currentStart = null;
     }
     if (stopped != null) {
       stopped.close(); // outside the lock, since a handler may pause its own listener
@@ -66,14 +66,14 @@ public final class ListenerRun {
   public void pause(String reason) {
     LateStart<RunningListener> waiting;
     synchronized (this) {
-      paused = reason;
-      Optional<RunningListener> started = started();
+      pauseReason = reason;
+      Optional<RunningListener> started = startedListener();
       if (started.isPresent()) {
         started.get().pause(reason);
         return;
       }
-      waiting = running;
-      running = null;
+      waiting = currentStart;
+      currentStart = null;
     }
     if (waiting != null) {
       waiting.close(); // a pending start would call the method once the broker is back
@@ -81,9 +81,9 @@ public final class ListenerRun {
   }
 
   public synchronized void resume() {
-    paused = null;
-    started().ifPresent(RunningListener::resume);
-    if (wanted) {
+    pauseReason = null;
+    startedListener().ifPresent(RunningListener::resume);
+    if (startRequested) {
       start();
     }
   }

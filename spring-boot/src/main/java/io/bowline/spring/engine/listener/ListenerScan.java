@@ -32,12 +32,13 @@ import org.springframework.util.ClassUtils;
  */
 public final class ListenerScan implements BeanPostProcessor {
   private final ConfigurableListableBeanFactory beans;
-  private final Map<Class<?>, Map<Method, BowlineListener>> methods = new ConcurrentHashMap<>();
+  private final Map<Class<?>, Map<Method, BowlineListener>> methodsByClass =
+      new ConcurrentHashMap<>();
 
   /** The beans with listeners that were created before the start. */
-  private final List<Created> created = new CopyOnWriteArrayList<>();
+  private final List<Created> earlyBeans = new CopyOnWriteArrayList<>();
 
-  private volatile @Nullable Consumer<List<ListenerMethod>> late;
+  private volatile @Nullable Consumer<List<ListenerMethod>> lateMethodsCallback;
 
   private record Created(String name, Object bean) {}
 
@@ -48,9 +49,9 @@ public final class ListenerScan implements BeanPostProcessor {
   @Override
   public Object postProcessAfterInitialization(Object bean, String name) {
     if (hasListeners(AopUtils.getTargetClass(bean)) && !ScopedProxyUtils.isScopedTarget(name)) {
-      Consumer<List<ListenerMethod>> started = late;
+      Consumer<List<ListenerMethod>> started = lateMethodsCallback;
       if (started == null) {
-        created.add(new Created(name, bean));
+        earlyBeans.add(new Created(name, bean));
       } else {
         started.accept(methodsOf(bean));
       }
@@ -64,7 +65,7 @@ public final class ListenerScan implements BeanPostProcessor {
    * @param later gets the methods of each bean that is created from now on
    * @throws IllegalStateException if a bean with listeners is no singleton and does not exist
    */
-  public List<ListenerMethod> all(Consumer<List<ListenerMethod>> later) {
+  public List<ListenerMethod> findAllMethods(Consumer<List<ListenerMethod>> later) {
     List<Object> found = new ArrayList<>();
     List<String> names = List.of(beans.getBeanNamesForType(Object.class, true, true));
     for (String name : names) {
@@ -77,19 +78,19 @@ public final class ListenerScan implements BeanPostProcessor {
       }
       if (beans.isSingleton(name)) {
         found.add(beans.getBean(name));
-      } else if (created.stream().noneMatch(one -> one.name.equals(name))) {
+      } else if (earlyBeans.stream().noneMatch(one -> one.name.equals(name))) {
         throw new IllegalStateException(
             "Bean %s has @BowlineListener, which would never be called, since the bean is no singleton and nothing has created it. Make it a singleton"
                 .formatted(name));
       }
     }
-    for (Created one : created) {
+    for (Created one : earlyBeans) {
       // Later post-processors may have put a proxy around what was seen here.
       boolean shared = names.contains(one.name) && beans.isSingleton(one.name);
       found.add(shared ? beans.getBean(one.name) : one.bean);
     }
-    late = later;
-    created.clear();
+    lateMethodsCallback = later;
+    earlyBeans.clear();
     Set<Object> distinct = Collections.newSetFromMap(new IdentityHashMap<>());
     return found.stream().filter(distinct::add).flatMap(bean -> methodsOf(bean).stream()).toList();
   }
@@ -116,21 +117,22 @@ public final class ListenerScan implements BeanPostProcessor {
   }
 
   private boolean hasListeners(Class<?> type) {
-    return !annotated(type).isEmpty();
+    return !findAnnotatedMethods(type).isEmpty();
   }
 
-  private Map<Method, BowlineListener> annotated(Class<?> type) {
+  private Map<Method, BowlineListener> findAnnotatedMethods(Class<?> type) {
     if (!AnnotationUtils.isCandidateClass(type, BowlineListener.class)) {
       return Map.of();
     }
     MethodIntrospector.MetadataLookup<BowlineListener> lookup =
         method -> AnnotatedElementUtils.findMergedAnnotation(method, BowlineListener.class);
-    return methods.computeIfAbsent(type, any -> MethodIntrospector.selectMethods(type, lookup));
+    return methodsByClass.computeIfAbsent(
+        type, any -> MethodIntrospector.selectMethods(type, lookup));
   }
 
   private List<ListenerMethod> methodsOf(Object bean) {
     List<ListenerMethod> all = new ArrayList<>();
-    annotated(AopUtils.getTargetClass(bean))
+    findAnnotatedMethods(AopUtils.getTargetClass(bean))
         .forEach((method, listener) -> all.add(new ListenerMethod(bean, method, listener)));
     return all;
   }

@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ListenerSettings {
   /** The highest {@code messages-per-transaction}. */
-  private static final int MOST_PER_TRANSACTION = 1_000;
+  private static final int MAX_PER_TRANSACTION = 1_000;
 
   private final Declared declared;
-  private final ListenerProperties.@Nullable Settings own;
-  private final ListenerProperties.Settings all;
+  private final ListenerProperties.@Nullable Settings ownSettings;
+  private final ListenerProperties.Settings sharedSettings;
   private final ListenerRetryStore retryStore;
 
   /** The Spring project that the service was ported from; null unless it is ported. */
-  private final @Nullable SpringProject ported;
+  private final @Nullable SpringProject portedFrom;
 
   /**
    * What annotations say, with placeholders filled in.
@@ -55,44 +55,45 @@ public final class ListenerSettings {
       boolean orderPerLane) {
 
     static Declared of(ListenerMethod method, ListenerTexts texts, Optional<String> eventTopic) {
-      BowlineListener listener = method.listener();
+      BowlineListener listener = method.annotation();
       ListenerTopics topics = ListenerTopics.of(method, texts, eventTopic);
       String usual =
           topics.queues().isEmpty() ? "${spring.kafka.consumer.group-id:}" : topics.queues().get(0);
-      String group = texts.of(method, listener.group().isEmpty() ? usual : listener.group());
+      String group = texts.resolve(method, listener.group().isEmpty() ? usual : listener.group());
       if (group.isBlank()) {
-        throw method.refused("its group is empty: set group, or spring.kafka.consumer.group-id");
+        throw method.declarationError(
+            "its group is empty: set group, or spring.kafka.consumer.group-id");
       }
       if (listener.concurrency() < 0 || listener.batch() < 1) {
-        throw method.refused("its concurrency is negative, or its batch is less than 1");
+        throw method.declarationError("its concurrency is negative, or its batch is less than 1");
       }
-      String id = texts.of(method, listener.id());
+      String id = texts.resolve(method, listener.id());
       return new Declared(
           id.isEmpty() ? group : id,
-          texts.of(method, listener.broker()),
+          texts.resolve(method, listener.broker()),
           topics,
           group,
-          texts.of(method, listener.filter()),
+          texts.resolve(method, listener.filter()),
           Arrays.stream(listener.tags())
-              .map(tag -> texts.of(method, tag))
+              .map(tag -> texts.resolve(method, tag))
               .collect(Collectors.toSet()),
-          texts.of(method, listener.deadLetters()),
+          texts.resolve(method, listener.deadLetters()),
           listener.concurrency(),
           listener.inbox(),
           listener.orderPerLane());
     }
 
     /** A key that is equal for methods that share the messages of a topic. */
-    List<Object> subscription() {
+    List<Object> subscriptionKey() {
       return List.of(broker, topics, group);
     }
   }
 
   ListenerSettings(Declared declared, ListenerProperties properties) {
     this.declared = declared;
-    this.own = properties.own(declared.id);
-    this.all = properties.listener();
-    this.ported = properties.ported() ? properties.portedFrom() : null;
+    this.ownSettings = properties.own(declared.id);
+    this.sharedSettings = properties.listener();
+    this.portedFrom = properties.ported() ? properties.portedFrom() : null;
     this.retryStore = new ListenerRetryStore(declared.id, properties);
   }
 
@@ -100,33 +101,36 @@ public final class ListenerSettings {
     return declared;
   }
 
-  private <T> Optional<T> get(Function<ListenerProperties.Settings, @Nullable T> setting) {
-    return get(setting, null);
+  private <T> Optional<T> resolveSetting(
+      Function<ListenerProperties.Settings, @Nullable T> setting) {
+    return resolveSetting(setting, null);
   }
 
-  private <T> Optional<T> get(
+  private <T> Optional<T> resolveSetting(
       Function<ListenerProperties.Settings, @Nullable T> setting, @Nullable T annotated) {
-    T value = own == null ? null : setting.apply(own);
+    T value = ownSettings == null ? null : setting.apply(ownSettings);
     if (value == null) {
-      value = annotated != null ? annotated : setting.apply(all);
+      value = annotated != null ? annotated : setting.apply(sharedSettings);
     }
     return Optional.ofNullable(value);
   }
 
-  public boolean startsByItself() {
-    return get(one -> one.autoStartup()).orElse(true);
+  public boolean isAutoStartup() {
+    return resolveSetting(one -> one.autoStartup()).orElse(true);
   }
 
   /**
    * How long running calls have when the listener is stopped: at least as long as in a rebalance.
    */
-  Duration closedWithin(Duration usual) {
-    return get(one -> one.leaveWithin()).filter(set -> set.compareTo(usual) > 0).orElse(usual);
+  Duration closeTimeout(Duration usual) {
+    return resolveSetting(one -> one.leaveWithin())
+        .filter(set -> set.compareTo(usual) > 0)
+        .orElse(usual);
   }
 
   /** Whether a new group is to start elsewhere than at the oldest message. */
-  boolean hasStart() {
-    return get(one -> one.from())
+  boolean hasStartPosition() {
+    return resolveSetting(one -> one.from())
         .filter(from -> !from.strip().equalsIgnoreCase("oldest"))
         .isPresent();
   }
@@ -136,11 +140,11 @@ public final class ListenerSettings {
    * listener's queue.
    */
   boolean mayReadForeignQueue() {
-    return !declared.topics.queues().isEmpty() || ported == SpringProject.RABBITMQ;
+    return !declared.topics.queues().isEmpty() || portedFrom == SpringProject.RABBITMQ;
   }
 
-  boolean inbox() {
-    return get(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
+  boolean hasInbox() {
+    return resolveSetting(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
   }
 
   /**
@@ -149,11 +153,11 @@ public final class ListenerSettings {
    * @throws IllegalStateException if the value is out of range
    */
   int messagesPerTransaction() {
-    int most = get(one -> one.messagesPerTransaction()).orElse(1);
-    if (most < 1 || most > MOST_PER_TRANSACTION) {
+    int most = resolveSetting(one -> one.messagesPerTransaction()).orElse(1);
+    if (most < 1 || most > MAX_PER_TRANSACTION) {
       throw new IllegalStateException(
           "messages-per-transaction of listener %s is %d: set it to a number from 1 to %d"
-              .formatted(declared.id, most, MOST_PER_TRANSACTION));
+              .formatted(declared.id, most, MAX_PER_TRANSACTION));
     }
     return most;
   }
@@ -164,14 +168,15 @@ public final class ListenerSettings {
 
   /** Whether a lane runs one call at a time. Several threads of Spring AMQP share one queue. */
   boolean ordersLanes() {
-    return get(one -> one.orderPerLane(), declared.orderPerLane ? Boolean.TRUE : null)
+    return resolveSetting(one -> one.orderPerLane(), declared.orderPerLane ? Boolean.TRUE : null)
         .orElse(
-            ported == SpringProject.KAFKA || (ported != null && ownConcurrency().orElse(1) == 1));
+            portedFrom == SpringProject.KAFKA
+                || (portedFrom != null && ownConcurrency().orElse(1) == 1));
   }
 
   /** Whether a batch is a run of its lane, whatever the keys, as before the port. */
   boolean batchesLanes() {
-    return ported != null && ordersLanes();
+    return portedFrom != null && ordersLanes();
   }
 
   /**
@@ -180,11 +185,12 @@ public final class ListenerSettings {
    */
   Optional<Integer> concurrency() {
     return ownConcurrency()
-        .or(() -> ported != null && ordersLanes() ? Optional.of(1) : Optional.empty());
+        .or(() -> portedFrom != null && ordersLanes() ? Optional.of(1) : Optional.empty());
   }
 
   private Optional<Integer> ownConcurrency() {
-    return get(one -> one.concurrency(), declared.concurrency == 0 ? null : declared.concurrency);
+    return resolveSetting(
+        one -> one.concurrency(), declared.concurrency == 0 ? null : declared.concurrency);
   }
 
   /**
@@ -194,7 +200,8 @@ public final class ListenerSettings {
    */
   TagFilter tags() {
     try {
-      return get(one -> one.tags(), declared.tags.isEmpty() ? null : List.copyOf(declared.tags))
+      return resolveSetting(
+              one -> one.tags(), declared.tags.isEmpty() ? null : List.copyOf(declared.tags))
           .map(TagFilter::of)
           .orElse(TagFilter.ALL);
     } catch (IllegalArgumentException wrong) {
@@ -206,11 +213,12 @@ public final class ListenerSettings {
 
   /** Whether {@code unknown-types} is set, to either value. */
   boolean decidesUnknownTypes() {
-    return get(one -> one.unknownTypes()).isPresent();
+    return resolveSetting(one -> one.unknownTypes()).isPresent();
   }
 
   boolean skipsUnknownTypes() {
-    return get(one -> one.unknownTypes()).equals(Optional.of(ListenerProperties.UnknownTypes.SKIP));
+    return resolveSetting(one -> one.unknownTypes())
+        .equals(Optional.of(ListenerProperties.UnknownTypes.SKIP));
   }
 
   ListenerRetryStore retryStore() {
@@ -218,24 +226,24 @@ public final class ListenerSettings {
   }
 
   boolean storesGaps() {
-    return get(one -> one.gapStore()).orElse(false);
+    return resolveSetting(one -> one.gapStore()).orElse(false);
   }
 
   boolean storesAttempts() {
-    return get(one -> one.attemptStore()).orElse(false);
+    return resolveSetting(one -> one.attemptStore()).orElse(false);
   }
 
   boolean parksKeys() {
-    return get(one -> one.parkKey()).orElse(false);
+    return resolveSetting(one -> one.parkKey()).orElse(false);
   }
 
   private Duration firstBackoff() {
-    return get(one -> one.retry().backoff()).orElse(Retry.DEFAULT_FIRST);
+    return resolveSetting(one -> one.retry().backoff()).orElse(Retry.DEFAULT_FIRST);
   }
 
   Duration longestBackoff() {
-    return get(one -> one.retry().maxBackoff())
-        .orElse(longer(firstBackoff(), Retry.DEFAULT_LONGEST));
+    return resolveSetting(one -> one.retry().maxBackoff())
+        .orElse(longerOf(firstBackoff(), Retry.DEFAULT_LONGEST));
   }
 
   /**
@@ -246,24 +254,25 @@ public final class ListenerSettings {
    */
   void applyTo(ConsumerBuilder builder, boolean newTopic) {
     try {
-      applyFailures(builder);
+      applyFailureHandling(builder);
       if (!newTopic) {
-        get(one -> one.from()).ifPresent(from -> applyStart(builder, from.strip()));
+        resolveSetting(one -> one.from()).ifPresent(from -> applyStart(builder, from.strip()));
       }
       builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
       if (ordersLanes()) {
         applyLaneOrder(builder);
       }
-      get(one -> one.idHeader()).ifPresent(builder::idHeader);
-      get(one -> one.rateLimit()).ifPresent(builder::rateLimit);
-      get(one -> one.leaveWithin()).ifPresent(builder::leaveWithin);
-      get(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);
-      get(one -> one.redeliveredFor()).ifPresent(builder::redeliveredFor);
+      resolveSetting(one -> one.idHeader()).ifPresent(builder::idHeader);
+      resolveSetting(one -> one.rateLimit()).ifPresent(builder::rateLimit);
+      resolveSetting(one -> one.leaveWithin()).ifPresent(builder::leaveWithin);
+      resolveSetting(one -> one.stuckAfter()).ifPresent(builder::stuckAfter);
+      resolveSetting(one -> one.redeliveredFor()).ifPresent(builder::redeliveredFor);
       int messages =
-          get(one -> one.maxInMemory().messages()).orElse(ConsumerBuilder.DEFAULT_MAX_MESSAGES);
+          resolveSetting(one -> one.maxInMemory().messages())
+              .orElse(ConsumerBuilder.DEFAULT_MAX_MESSAGES);
       builder.maxInMemory(messages);
-      get(one -> one.maxInMemory().bytes())
+      resolveSetting(one -> one.maxInMemory().bytes())
           .ifPresent(size -> builder.maxInMemory(messages, size.toBytes()));
     } catch (IllegalArgumentException wrong) {
       throw new IllegalStateException(
@@ -274,7 +283,7 @@ public final class ListenerSettings {
   }
 
   private void applyLaneOrder(ConsumerBuilder builder) {
-    if (ported == null) {
+    if (portedFrom == null) {
       builder.orderPerLane();
     } else if (retryStore.isUsed()) {
       throw new IllegalArgumentException(
@@ -301,34 +310,37 @@ public final class ListenerSettings {
   }
 
   Optional<String> deadLetters() {
-    return get(
+    return resolveSetting(
             one -> one.deadLetters(), declared.deadLetters.isEmpty() ? null : declared.deadLetters)
         .filter(topic -> !topic.isEmpty());
   }
 
-  private void applyFailures(ConsumerBuilder builder) {
+  private void applyFailureHandling(ConsumerBuilder builder) {
     deadLetters().ifPresent(builder::deadLetters);
     builder.retry(
-        Retry.attempts(get(one -> one.retry().attempts()).orElse(Retry.DEFAULT_ATTEMPTS))
+        Retry.attempts(resolveSetting(one -> one.retry().attempts()).orElse(Retry.DEFAULT_ATTEMPTS))
             .backoff(firstBackoff(), longestBackoff()));
-    exceptions(one -> one.fatal()).forEach(type -> builder.fatal(type));
-    exceptions(one -> one.retryable()).forEach(type -> builder.retryable(type));
+    resolveExceptionClasses(one -> one.fatal()).forEach(type -> builder.fatal(type));
+    resolveExceptionClasses(one -> one.retryable()).forEach(type -> builder.retryable(type));
     if (parksKeys()) {
       builder.parkKey();
     }
-    if (ported == SpringProject.RABBITMQ) {
+    if (portedFrom == SpringProject.RABBITMQ) {
       AmqpRejections.applyTo(
-          builder, get(one -> one.retry().attempts()).isPresent(), exceptions(one -> one.fatal()));
+          builder,
+          resolveSetting(one -> one.retry().attempts()).isPresent(),
+          resolveExceptionClasses(one -> one.fatal()));
     }
     applyBreaker(builder);
   }
 
   private void applyBreaker(ConsumerBuilder builder) {
-    Optional<Integer> failures = get(one -> one.circuitBreaker().failures());
-    Optional<Duration> first = get(one -> one.circuitBreaker().backoff());
-    Optional<Duration> longest = get(one -> one.circuitBreaker().maxBackoff());
-    List<Class<? extends Throwable>> counted = exceptions(one -> one.circuitBreaker().exceptions());
-    Optional<Duration> limit = get(one -> one.circuitBreaker().giveUpAfter());
+    Optional<Integer> failures = resolveSetting(one -> one.circuitBreaker().failures());
+    Optional<Duration> first = resolveSetting(one -> one.circuitBreaker().backoff());
+    Optional<Duration> longest = resolveSetting(one -> one.circuitBreaker().maxBackoff());
+    List<Class<? extends Throwable>> counted =
+        resolveExceptionClasses(one -> one.circuitBreaker().exceptions());
+    Optional<Duration> limit = resolveSetting(one -> one.circuitBreaker().giveUpAfter());
     if (failures.isEmpty()
         && (first.isPresent() || longest.isPresent() || limit.isPresent() || !counted.isEmpty())) {
       throw new IllegalArgumentException("circuit-breaker has settings, but no failures");
@@ -339,7 +351,7 @@ public final class ListenerSettings {
           new CircuitBreaker(
               failures.orElseThrow(),
               wait,
-              longest.orElse(longer(wait, CircuitBreaker.DEFAULT_LONGEST)),
+              longest.orElse(longerOf(wait, CircuitBreaker.DEFAULT_LONGEST)),
               counted);
       limit.ifPresentOrElse(
           time -> builder.circuitBreaker(rule, time), () -> builder.circuitBreaker(rule));
@@ -347,9 +359,9 @@ public final class ListenerSettings {
   }
 
   /** Checks that each class is a Throwable, which Spring's binding does not do. */
-  private List<Class<? extends Throwable>> exceptions(
+  private List<Class<? extends Throwable>> resolveExceptionClasses(
       Function<ListenerProperties.Settings, @Nullable List<Class<? extends Throwable>>> setting) {
-    List<Class<? extends Throwable>> types = get(setting).orElse(List.of());
+    List<Class<? extends Throwable>> types = resolveSetting(setting).orElse(List.of());
     for (Class<?> type : types) {
       if (!Throwable.class.isAssignableFrom(type)) {
         throw new IllegalArgumentException(type.getName() + " is no exception");
@@ -358,7 +370,7 @@ public final class ListenerSettings {
     return types;
   }
 
-  private static Duration longer(Duration one, Duration other) {
+  private static Duration longerOf(Duration one, Duration other) {
     return one.compareTo(other) > 0 ? one : other;
   }
 }

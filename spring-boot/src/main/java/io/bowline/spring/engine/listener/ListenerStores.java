@@ -11,7 +11,7 @@ public interface ListenerStores {
    * @param what names them, as the subject of a sentence
    * @param attempts whether the listener has an attempt store
    */
-  void check(String what, boolean attempts);
+  void requireAvailable(String what, boolean attempts);
 
   /**
    * Gives the builder the gap store and the attempt store, as far as the listener has asked for

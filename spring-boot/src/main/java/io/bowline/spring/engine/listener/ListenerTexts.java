@@ -18,19 +18,20 @@ public record ListenerTexts(ConfigurableBeanFactory beans) {
    *
    * @throws IllegalStateException if a placeholder has no value, or an expression gives no text
    */
-  String of(ListenerMethod method, String text) {
-    Object value = evaluated(method, text);
+  String resolve(ListenerMethod method, String text) {
+    Object value = evaluateText(method, text);
     if (value instanceof Iterable<?> || value.getClass().isArray()) {
-      throw method.refused(text + " gives several values, which only topics and queues take");
+      throw method.declarationError(
+          text + " gives several values, which only topics and queues take");
     }
     return value.toString();
   }
 
   /** The distinct values of texts that may each give several. */
-  List<String> all(ListenerMethod method, String[] texts) {
+  List<String> resolveAll(ListenerMethod method, String[] texts) {
     List<Object> all = new ArrayList<>();
     for (String text : texts) {
-      Object value = evaluated(method, text);
+      Object value = evaluateText(method, text);
       if (value instanceof Iterable<?> several) {
         several.forEach(all::add);
       } else {
@@ -38,17 +39,18 @@ public record ListenerTexts(ConfigurableBeanFactory beans) {
       }
     }
     if (!all.stream().allMatch(one -> one instanceof String name && !name.isBlank())) {
-      throw method.refused(
+      throw method.declarationError(
           Arrays.toString(texts)
               + " must give names as texts, and no empty one. For a bean, write #{bean.name}");
     }
     return all.stream().map(one -> one.toString().strip()).distinct().toList();
   }
 
-  private Object evaluated(ListenerMethod method, String text) {
+  private Object evaluateText(ListenerMethod method, String text) {
     String filled = Objects.requireNonNullElse(beans.resolveEmbeddedValue(text), "");
     if (filled.contains("${")) {
-      throw method.refused("the placeholder in " + text + " has no value: set the property");
+      throw method.declarationError(
+          "the placeholder in " + text + " has no value: set the property");
     }
     BeanExpressionResolver expressions = beans.getBeanExpressionResolver();
     Object value =

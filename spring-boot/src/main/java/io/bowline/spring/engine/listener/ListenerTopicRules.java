@@ -12,16 +12,17 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports the topics of listeners to the service, and checks them against their events.
  *
- * @param customized whether a customizer may give a consumer a start position or dead letters
- * @param intercepted whether an interceptor may keep messages from a listener
+ * @param hasCustomizer whether a customizer may give a consumer a start position or dead letters
+ * @param hasInterceptor whether an interceptor may keep messages from a listener
  */
-record ListenerTopicRules(ServiceTopics service, boolean customized, boolean intercepted) {
+record ListenerTopicRules(
+    ServiceTopics serviceTopics, boolean hasCustomizer, boolean hasInterceptor) {
   private static final Logger log = LoggerFactory.getLogger(Listener.class);
 
   /** The usual names of dead-letter topics, for those that another service writes. */
   private static final String DEAD_LETTER_NAME = "(?i).*[._-](dead|dlt|dlq)";
 
-  void admit(List<Listener> listeners) {
+  void registerAndValidate(List<Listener> listeners) {
     listeners.forEach(one -> addTopics(one.settings()));
     for (Listener listener : listeners) {
       listener
@@ -40,15 +41,15 @@ record ListenerTopicRules(ServiceTopics service, boolean customized, boolean int
     ListenerTopics topics = declared.topics();
     // Creating a group gives it a position, so a consumer that chooses one creates its group
     // itself.
-    List<String> groups = listener.hasStart() ? List.of() : List.of(declared.group());
-    boolean mayChooseStart = customized && listener.startsByItself();
-    service.noteListener(topics.names(), listener.deadLetters());
-    if (topics.isPattern() || (!topics.queues().isEmpty() && !service.isInMemory())) {
+    List<String> groups = listener.hasStartPosition() ? List.of() : List.of(declared.group());
+    boolean mayChooseStart = hasCustomizer && listener.isAutoStartup();
+    serviceTopics.noteListener(topics.names(), listener.deadLetters());
+    if (topics.isPattern() || (!topics.queues().isEmpty() && !serviceTopics.isInMemory())) {
       listener
           .deadLetters()
           .ifPresent(
               dead ->
-                  service.add(
+                  serviceTopics.add(
                       new TopicUse(
                           declared.broker(),
                           new TopicSpec(dead, 1, List.of(TopicSpec.replayGroup(declared.group()))),
@@ -58,7 +59,7 @@ record ListenerTopicRules(ServiceTopics service, boolean customized, boolean int
     for (String topic : topics.names()) {
       Optional<String> dead =
           listener.deadLetters().filter(one -> !one.equals(topic) && !one.isBlank());
-      service.add(
+      serviceTopics.add(
           new TopicUse(
               declared.broker(),
               new TopicSpec(topic, TopicSpec.DEFAULT_LANES, groups, dead),
@@ -72,9 +73,9 @@ record ListenerTopicRules(ServiceTopics service, boolean customized, boolean int
             && read.names().equals(read.queues()); // the queues' exchanges are not known
     boolean readsDeadLetters =
         read.names().stream()
-            .anyMatch(one -> service.holdsDeadLetters(one) || one.matches(DEAD_LETTER_NAME));
+            .anyMatch(one -> serviceTopics.holdsDeadLetters(one) || one.matches(DEAD_LETTER_NAME));
     if (!onlyQueues && !readsDeadLetters && !read.includes(eventTopic)) {
-      throw method.refused(
+      throw method.declarationError(
           "it reads %s, but the @BowlineEvent of its value has the topic %s: remove the topic from the listener, or take a Received. For a topic that differs by environment, put a placeholder into the event's topic"
               .formatted(read.isPattern() ? read.pattern() : read.names(), eventTopic));
     }
@@ -91,19 +92,19 @@ record ListenerTopicRules(ServiceTopics service, boolean customized, boolean int
           listener.filter().isPresent()
               || !settings.tags().passesAll()
               || settings.mayReadForeignQueue()
-              || service.hasNamedQueues();
-      if (!customized && !intercepted && !selects) {
-        throw listener.methods().get(0).refused(why);
+              || serviceTopics.hasNamedQueues();
+      if (!hasCustomizer && !hasInterceptor && !selects) {
+        throw listener.methods().get(0).declarationError(why);
       }
       log.warn(
           "Check {}, unless its filter, queue, interceptor or customizer covers this: {}",
           listener,
           why);
-    } else if (!customized) {
+    } else if (!hasCustomizer) {
       listener.eventTopics().values().stream()
           .distinct()
           .filter(settings.declared().topics()::includes)
-          .flatMap(topic -> service.listedDeadLetters(topic).stream())
+          .flatMap(topic -> serviceTopics.listedDeadLetters(topic).stream())
           .forEach(
               dead ->
                   log.warn(

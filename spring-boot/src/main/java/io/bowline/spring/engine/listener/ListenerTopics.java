@@ -21,11 +21,11 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
    */
   static ListenerTopics of(
       ListenerMethod method, ListenerTexts texts, Optional<String> eventTopic) {
-    BowlineListener listener = method.listener();
-    String topic = texts.of(method, listener.topic());
-    List<String> topics = texts.all(method, listener.topics());
-    List<String> queues = texts.all(method, listener.queues());
-    String pattern = texts.of(method, listener.topicPattern());
+    BowlineListener listener = method.annotation();
+    String topic = texts.resolve(method, listener.topic());
+    List<String> topics = texts.resolveAll(method, listener.topics());
+    List<String> queues = texts.resolveAll(method, listener.queues());
+    String pattern = texts.resolve(method, listener.topicPattern());
     boolean single = !topic.isBlank();
     long ways =
         Stream.of(single, !topics.isEmpty(), !pattern.isEmpty(), queues.size() > (single ? 1 : 0))
@@ -38,7 +38,7 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
       return new ListenerTopics(List.of(eventTopic.get()), List.of(), "");
     }
     if (ways != 1) {
-      throw method.refused(
+      throw method.declarationError(
           (ways == 0 ? "its topic is empty" : "it names its topics in several ways")
               + ": set one of topic, topics, topicPattern and queues, or take a class with"
               + " @BowlineEvent");
@@ -46,7 +46,7 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
     try {
       Pattern.compile(pattern);
     } catch (PatternSyntaxException wrong) {
-      throw method.refused(
+      throw method.declarationError(
           "its topicPattern %s is no regular expression: %s"
               .formatted(pattern, wrong.getDescription()));
     }
@@ -62,7 +62,7 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
     return !pattern.isEmpty();
   }
 
-  boolean maybeSeveral() {
+  boolean mayHaveSeveralTopics() {
     return names.size() != 1;
   }
 

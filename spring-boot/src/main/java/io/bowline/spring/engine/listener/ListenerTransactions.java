@@ -20,7 +20,7 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
  * joins that transaction, and Spring ignores most attributes then. Thread-safe.
  */
 public final class ListenerTransactions {
-  private static final Set<Integer> JOINING =
+  private static final Set<Integer> JOINING_PROPAGATIONS =
       Set.of(
           TransactionDefinition.PROPAGATION_REQUIRED,
           TransactionDefinition.PROPAGATION_SUPPORTS,
@@ -32,16 +32,16 @@ public final class ListenerTransactions {
   /**
    * The attributes that an inbox takes over.
    *
-   * @param timeout in seconds; negative for that of the manager
+   * @param timeoutSeconds in seconds; negative for that of the manager
    */
-  public record Asked(int isolation, int timeout) {
-    public static final Asked USUAL =
+  public record Asked(int isolation, int timeoutSeconds) {
+    public static final Asked DEFAULTS =
         new Asked(
             TransactionDefinition.ISOLATION_READ_COMMITTED, TransactionDefinition.TIMEOUT_DEFAULT);
   }
 
   /** The end of the error for a listener that names another manager than that of the inbox. */
-  public static final String OTHER_MANAGER =
+  public static final String OTHER_MANAGER_MESSAGE =
       "uses another transaction manager than the inbox, so its changes could be committed twice:"
           + " use the primary one, or remove the inbox";
 
@@ -52,7 +52,7 @@ public final class ListenerTransactions {
      *
      * @param named null for the primary manager
      */
-    @Nullable String conflict(@Nullable TransactionManager named, Asked asked);
+    @Nullable String findConflict(@Nullable TransactionManager named, Asked asked);
   }
 
   public ListenerTransactions(BeanFactory beans) {
@@ -68,12 +68,12 @@ public final class ListenerTransactions {
    *
    * @throws IllegalStateException if an inbox cannot do that
    */
-  public Asked askedBy(Listener listener, TransactionCheck check) {
+  public Asked attributesRequestedBy(Listener listener, TransactionCheck check) {
     ListenerMethod first = listener.methods().get(0);
-    Asked asked = askedBy(first, check);
+    Asked asked = attributesRequestedBy(first, check);
     for (ListenerMethod method : listener.methods()) {
-      if (!askedBy(method, check).equals(asked)) {
-        throw method.refused(
+      if (!attributesRequestedBy(method, check).equals(asked)) {
+        throw method.declarationError(
             "it shares an inbox with %s, so isolation and timeout of @Transactional must be the same on both"
                 .formatted(first));
       }
@@ -81,32 +81,35 @@ public final class ListenerTransactions {
     return asked;
   }
 
-  private Asked askedBy(ListenerMethod method, TransactionCheck check) {
+  private Asked attributesRequestedBy(ListenerMethod method, TransactionCheck check) {
     TransactionAttribute declared =
-        attributes.getTransactionAttribute(method.declared(), method.beanClass());
+        attributes.getTransactionAttribute(method.declaredMethod(), method.beanClass());
     if (declared == null) {
-      return Asked.USUAL;
+      return Asked.DEFAULTS;
     }
     int isolation = declared.getIsolationLevel();
     Asked asked =
         new Asked(
             isolation == TransactionDefinition.ISOLATION_DEFAULT
-                ? Asked.USUAL.isolation
+                ? Asked.DEFAULTS.isolation
                 : isolation,
             declared.getTimeout());
-    String conflict = conflict(declared);
-    conflict = conflict == null ? check.conflict(manager(method, declared), asked) : conflict;
+    String conflict = findUnsupportedAttribute(declared);
+    conflict =
+        conflict == null
+            ? check.findConflict(resolveTransactionManager(method, declared), asked)
+            : conflict;
     if (conflict != null) {
-      throw method.refused("it has an inbox, and its @Transactional " + conflict);
+      throw method.declarationError("it has an inbox, and its @Transactional " + conflict);
     }
     return asked;
   }
 
-  private static @Nullable String conflict(TransactionAttribute declared) {
+  private static @Nullable String findUnsupportedAttribute(TransactionAttribute declared) {
     if (declared.isReadOnly()) {
       return "is readOnly, but the inbox writes: put @Transactional without it on the method";
     }
-    if (!JOINING.contains(declared.getPropagationBehavior())) {
+    if (!JOINING_PROPAGATIONS.contains(declared.getPropagationBehavior())) {
       return "has a propagation that does not simply join the transaction of the inbox: use"
           + " REQUIRED";
     }
@@ -123,7 +126,7 @@ public final class ListenerTransactions {
   }
 
   /** The transaction manager that Spring would choose for the method; null for the primary one. */
-  private @Nullable TransactionManager manager(
+  private @Nullable TransactionManager resolveTransactionManager(
       ListenerMethod method, TransactionAttribute declared) {
     String name = declared.getQualifier();
     if (name != null && !name.isBlank()) {
@@ -135,13 +138,13 @@ public final class ListenerTransactions {
         return BeanFactoryAnnotationUtils.qualifiedBeanOfType(
             beans, TransactionManager.class, ofClass);
       } catch (NoSuchBeanDefinitionException ofSomethingElse) {
-        return configured();
+        return managerOfConfigurer();
       }
     }
-    return configured();
+    return managerOfConfigurer();
   }
 
-  private @Nullable TransactionManager configured() {
+  private @Nullable TransactionManager managerOfConfigurer() {
     TransactionManagementConfigurer configurer =
         beans.getBeanProvider(TransactionManagementConfigurer.class).getIfUnique();
     return configurer == null ? null : configurer.annotationDrivenTransactionManager();

@@ -42,7 +42,7 @@ public record ListenerValues(
     EventClasses events) {
   /** The headers of a message, as a listener gets them. */
   Map<String, String> headers(Received message) {
-    return ported ? JsonText.headers(message.headers()) : message.headers();
+    return ported ? JsonText.unquoteHeaders(message.headers()) : message.headers();
   }
 
   /**
@@ -50,15 +50,16 @@ public record ListenerValues(
    *
    * @throws IllegalStateException if the application has nothing to decode or to validate it
    */
-  Function<Received, Object> reader(ListenerMethod method, MethodParameter parameter, Type type) {
-    Function<Received, Object> decoder = decoder(method, type);
+  Function<Received, Object> createReader(
+      ListenerMethod method, MethodParameter parameter, Type type) {
+    Function<Received, Object> decoder = createDecoder(method, type);
     List<Annotation> annotations = new ArrayList<>(List.of(parameter.getParameterAnnotations()));
-    addOfElement(parameter.getParameter().getAnnotatedType(), annotations);
+    addElementAnnotations(parameter.getParameter().getAnnotatedType(), annotations);
     for (Annotation annotation : annotations) {
       Object[] groups = ValidationAnnotationUtils.determineValidationHints(annotation);
       if (groups != null) {
-        Validator validator = validator(method, ResolvableType.forType(type).toClass());
-        return message -> valid(message, decoder.apply(message), validator, groups);
+        Validator validator = requireValidator(method, ResolvableType.forType(type).toClass());
+        return message -> requireValid(message, decoder.apply(message), validator, groups);
       }
     }
     return decoder;
@@ -67,17 +68,17 @@ public record ListenerValues(
   /**
    * Adds the annotations of the value in a {@code List<@Valid T>} or a {@code Message<@Valid T>}.
    */
-  private static void addOfElement(AnnotatedType type, List<Annotation> annotations) {
+  private static void addElementAnnotations(AnnotatedType type, List<Annotation> annotations) {
     Class<?> raw = ResolvableType.forType(type.getType()).toClass();
     if ((raw == List.class || raw == Message.class)
         && type instanceof AnnotatedParameterizedType generic) {
       AnnotatedType element = generic.getAnnotatedActualTypeArguments()[0];
       annotations.addAll(List.of(element.getAnnotations()));
-      addOfElement(element, annotations);
+      addElementAnnotations(element, annotations);
     }
   }
 
-  Function<Received, Object> decoder(ListenerMethod method, Type type) {
+  Function<Received, Object> createDecoder(ListenerMethod method, Type type) {
     if (type == String.class && !(codecs.getIfUnique() instanceof ConvertsText)) {
       return Received::text;
     }
@@ -86,21 +87,22 @@ public record ListenerValues(
     }
     ValueCodecs values = codecs.getIfAvailable();
     if (values == null) {
-      throw method.refused(
+      throw method.declarationError(
           "its value is neither String nor byte[], and there is nothing to read it: add Jackson, or"
               + " a bean of type ValueCodecs");
     }
-    if (values instanceof SerializerCodecs serializers && !serializers.reads()) {
-      throw method.refused("there is nothing to read its value: set bowline.values.deserializer");
+    if (values instanceof SerializerCodecs serializers && !serializers.hasDeserializer()) {
+      throw method.declarationError(
+          "there is nothing to read its value: set bowline.values.deserializer");
     }
     Class<?> declared = ResolvableType.forType(type).toClass();
     events.register(declared);
     // Fails on an unset placeholder.
-    DeclaredEvent.within(declared).forEach(events::resolveTopic);
+    DeclaredEvent.allInHierarchy(declared).forEach(events::resolveTopic);
     DeclaredEvent.requireDistinctType(type);
     Codec<?> codec = values.of(type);
     Map<String, Codec<?>> subclasses = new HashMap<>();
-    byTypeName(declared)
+    classesByTypeName(declared)
         .forEach(
             (name, subclass) -> {
               if (subclass != declared) {
@@ -111,7 +113,7 @@ public record ListenerValues(
         subclasses.isEmpty()
             ? message -> message.body(codec)
             : message -> message.body(subclasses.getOrDefault(message.type().orElse(""), codec));
-    if (DeclaredEvent.within(declared).findAny().isEmpty()) {
+    if (DeclaredEvent.allInHierarchy(declared).findAny().isEmpty()) {
       return decoder;
     }
     return message -> {
@@ -120,7 +122,9 @@ public record ListenerValues(
       // Any codec may leave out the key, or return null or an empty event for a tombstone.
       if (event != null && message.type().isEmpty()) {
         DeclaredEvent.requireKey(
-            message, event, key -> message.body().length > 0 && EventFields.areUnset(event, key));
+            message,
+            event,
+            key -> message.body().length > 0 && EventFields.areOtherFieldsUnset(event, key));
       }
       return event;
     };
@@ -130,33 +134,33 @@ public record ListenerValues(
    * A class and, if it is sealed, its subclasses: each by the type names that it declares, or else
    * by its full and its simple name.
    */
-  static Map<String, Class<?>> byTypeName(Class<?> type) {
+  static Map<String, Class<?>> classesByTypeName(Class<?> type) {
     Optional<DeclaredEvent> declared = DeclaredEvent.of(type);
     if (declared.isPresent()) {
-      return declared.get().classes();
+      return declared.get().classesByTypeName();
     }
     Map<String, Class<?>> classes = new LinkedHashMap<>();
     classes.put(type.getName(), type);
     classes.put(type.getSimpleName(), type);
     if (type.isSealed() && !type.isEnum()) {
       for (Class<?> subclass : type.getPermittedSubclasses()) {
-        classes.putAll(byTypeName(subclass));
+        classes.putAll(classesByTypeName(subclass));
       }
     }
     return classes;
   }
 
-  private Validator validator(ListenerMethod method, Class<?> type) {
+  private Validator requireValidator(ListenerMethod method, Class<?> type) {
     Validator validator = validators.getIfUnique();
     if (validator == null || !validator.supports(type)) {
-      throw method.refused(
+      throw method.declarationError(
           "it has @Valid or @Validated, and there is no single or primary bean of Spring's type Validator for %s: add spring-boot-starter-validation"
               .formatted(type.getName()));
     }
     return validator;
   }
 
-  private static Object valid(
+  private static Object requireValid(
       Received message, Object value, Validator validator, Object[] groups) {
     Errors errors = new BeanPropertyBindingResult(value, "value");
     if (validator instanceof SmartValidator smart) {
@@ -171,7 +175,10 @@ public record ListenerValues(
                   message.id(),
                   message.topic(),
                   value.getClass().getName(),
-                  errors.getAllErrors().stream().map(ListenerValues::rule).sorted().toList()));
+                  errors.getAllErrors().stream()
+                      .map(ListenerValues::describeViolation)
+                      .sorted()
+                      .toList()));
     }
     return value;
   }
@@ -180,7 +187,7 @@ public record ListenerValues(
    * Describes a violation without the value, and without the constraint's message, which may quote
    * it.
    */
-  private static String rule(ObjectError error) {
+  private static String describeViolation(ObjectError error) {
     String where = error instanceof FieldError field ? field.getField() : "the value";
     return where.replaceAll("\\[[^]]*[^]0-9][^]]*]", "[…]") + " violates " + error.getCode();
   }

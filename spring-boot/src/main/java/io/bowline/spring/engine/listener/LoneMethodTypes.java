@@ -23,30 +23,30 @@ final class LoneMethodTypes {
   private static final Logger log = LoggerFactory.getLogger(Listener.class);
 
   /** The most names of other types that are warned of. */
-  private static final int MOST_WARNINGS = 100;
+  private static final int MAX_WARNED_TYPES = 100;
 
   /** The most characters of a sender's type name in a log line or an error. */
-  private static final int LONGEST_SHOWN = 200;
+  private static final int MAX_SHOWN_TYPE_LENGTH = 200;
 
   private final ListenerMethod method;
   private final ListenerSettings settings;
-  private final Class<?> value;
-  private final Set<String> names;
-  private final boolean declared;
-  private final Consumer<Received> skipped;
-  private final Set<String> warned = ConcurrentHashMap.newKeySet();
+  private final Class<?> valueClass;
+  private final Set<String> acceptedTypeNames;
+  private final boolean isDeclaredEvent;
+  private final Consumer<Received> onSkipped;
+  private final Set<String> warnedTypes = ConcurrentHashMap.newKeySet();
 
   private LoneMethodTypes(
       ListenerMethod method,
       ListenerSettings settings,
-      Class<?> value,
-      Consumer<Received> skipped) {
+      Class<?> valueClass,
+      Consumer<Received> onSkipped) {
     this.method = method;
     this.settings = settings;
-    this.value = value;
-    this.names = ListenerValues.byTypeName(value).keySet();
-    this.declared = DeclaredEvent.of(value).isPresent();
-    this.skipped = skipped;
+    this.valueClass = valueClass;
+    this.acceptedTypeNames = ListenerValues.classesByTypeName(valueClass).keySet();
+    this.isDeclaredEvent = DeclaredEvent.of(valueClass).isPresent();
+    this.onSkipped = onSkipped;
   }
 
   /**
@@ -76,24 +76,24 @@ final class LoneMethodTypes {
    *
    * @throws Unprocessable if one is to become a dead letter
    */
-  List<Received> select(List<Received> messages) {
+  List<Received> selectAcceptedMessages(List<Received> messages) {
     if (messages.size() == 1) {
-      return admit(messages.get(0)) ? messages : List.of();
+      return admitByType(messages.get(0)) ? messages : List.of();
     }
-    return messages.stream().filter(this::admit).toList();
+    return messages.stream().filter(this::admitByType).toList();
   }
 
-  private boolean admit(Received message) {
+  private boolean admitByType(Received message) {
     String type = message.type().orElse(null);
-    if (type == null || isOwn(type)) {
+    if (type == null || isAcceptedType(type)) {
       return true;
     }
     if (settings.skipsUnknownTypes()) {
-      skipped.accept(message);
+      onSkipped.accept(message);
       return false;
     }
-    String shown = UserText.shown(type, LONGEST_SHOWN);
-    if (declared || settings.decidesUnknownTypes()) {
+    String shown = UserText.truncateAndEscape(type, MAX_SHOWN_TYPE_LENGTH);
+    if (isDeclaredEvent || settings.decidesUnknownTypes()) {
       throw new Unprocessable(
           "Message %s of %s has the type '%s', but %s takes %s, whose types are %s. Add a method for it, add the name to %s, or set unknown-types=skip"
               .formatted(
@@ -101,11 +101,11 @@ final class LoneMethodTypes {
                   message.topic(),
                   shown,
                   method,
-                  value.getName(),
-                  names,
-                  declared ? "formerTypes" : "the listener's types"));
+                  valueClass.getName(),
+                  acceptedTypeNames,
+                  isDeclaredEvent ? "formerTypes" : "the listener's types"));
     }
-    if (warned.size() < MOST_WARNINGS && warned.add(shown)) {
+    if (warnedTypes.size() < MAX_WARNED_TYPES && warnedTypes.add(shown)) {
       log.warn(
           "{} gets messages of the type '{}' from {}, and reads them as a {}. If they are another"
               + " event, declare that class with @BowlineEvent, or set unknown-types. If they are"
@@ -113,17 +113,17 @@ final class LoneMethodTypes {
           method,
           shown,
           message.topic(),
-          value.getName());
+          valueClass.getName());
     }
     return true;
   }
 
   /** Spring's serializers send a class's full name, and a receiver's copy has another package. */
-  private boolean isOwn(String type) {
-    if (names.contains(type)) {
+  private boolean isAcceptedType(String type) {
+    if (acceptedTypeNames.contains(type)) {
       return true;
     }
     String simple = type.substring(Math.max(type.lastIndexOf('.'), type.lastIndexOf('$')) + 1);
-    return !declared && simple.equals(value.getSimpleName());
+    return !isDeclaredEvent && simple.equals(valueClass.getSimpleName());
   }
 }

@@ -22,18 +22,19 @@ public final class PoolShares {
   private static final Logger log = LoggerFactory.getLogger(PoolShares.class);
 
   /** Assumed for a pool whose size Boot cannot read: HikariCP's default, 10 connections. */
-  private static final int USUAL_SIZE = 10;
+  private static final int DEFAULT_POOL_SIZE = 10;
 
   /** Spring Boot 4 has this class in a module that a service need not have. */
-  private static final String METADATA =
+  private static final String METADATA_PROVIDER_CLASS =
       "org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider";
 
-  private final OptionalInt size;
-  private final List<ListenerSettings> sharing = new ArrayList<>();
+  private final OptionalInt poolSize;
+  private final List<ListenerSettings> inboxListeners = new ArrayList<>();
 
   public PoolShares(DataSource database, BeanFactory beans) {
-    boolean readable = ClassUtils.isPresent(METADATA, PoolShares.class.getClassLoader());
-    this.size = readable ? Metadata.size(database, beans) : OptionalInt.empty();
+    boolean readable =
+        ClassUtils.isPresent(METADATA_PROVIDER_CLASS, PoolShares.class.getClassLoader());
+    this.poolSize = readable ? Metadata.findPoolSize(database, beans) : OptionalInt.empty();
   }
 
   /**
@@ -41,7 +42,7 @@ public final class PoolShares {
    * metadata.
    */
   private static final class Metadata {
-    static OptionalInt size(DataSource database, BeanFactory beans) {
+    static OptionalInt findPoolSize(DataSource database, BeanFactory beans) {
       return beans.getBeanProvider(DataSourcePoolMetadataProvider.class).stream()
           .map(provider -> provider.getDataSourcePoolMetadata(database))
           .filter(Objects::nonNull)
@@ -54,16 +55,18 @@ public final class PoolShares {
 
   /** Adds listeners; logs a warning if all together can take every connection. */
   synchronized void add(List<ListenerSettings> listeners) {
-    sharing.addAll(listeners);
-    long taken = sharing.stream().mapToLong(this::concurrency).sum();
-    if (size.isPresent() && taken >= size.getAsInt()) {
+    inboxListeners.addAll(listeners);
+    long taken = inboxListeners.stream().mapToLong(this::concurrency).sum();
+    if (poolSize.isPresent() && taken >= poolSize.getAsInt()) {
       log.warn(
           "Listeners with an inbox can hold {} connections at once, and the pool has {}, so a"
               + " backlog blocks all other use of the database. Enlarge the pool, or lower their"
               + " concurrency: {}",
           taken,
-          size.getAsInt(),
-          sharing.stream().map(one -> one.declared().id() + "=" + concurrency(one)).toList());
+          poolSize.getAsInt(),
+          inboxListeners.stream()
+              .map(one -> one.declared().id() + "=" + concurrency(one))
+              .toList());
     }
   }
 
@@ -72,13 +75,13 @@ public final class PoolShares {
    * have been added.
    */
   synchronized int concurrency(ListenerSettings listener) {
-    return listener.concurrency().orElseGet(this::share);
+    return listener.concurrency().orElseGet(this::connectionsPerListener);
   }
 
-  private int share() {
-    long set = sharing.stream().mapToLong(one -> one.concurrency().orElse(0)).sum();
-    long others = sharing.stream().filter(one -> one.concurrency().isEmpty()).count();
-    long share = (size.orElse(USUAL_SIZE) / 2 - set) / others;
+  private int connectionsPerListener() {
+    long set = inboxListeners.stream().mapToLong(one -> one.concurrency().orElse(0)).sum();
+    long others = inboxListeners.stream().filter(one -> one.concurrency().isEmpty()).count();
+    long share = (poolSize.orElse(DEFAULT_POOL_SIZE) / 2 - set) / others;
     return (int) Math.max(1, Math.min(ConsumerBuilder.DEFAULT_CONCURRENCY, share));
   }
 }

@@ -20,22 +20,22 @@ public record RoutedListenerInboxes(
     JdbcListenerInboxes single, ServedDatabases databases, @Nullable InboxRouting routing)
     implements ListenerInboxes {
   @Override
-  public void admit(List<Listener> listeners) {
+  public void validateAndRegister(List<Listener> listeners) {
     for (Listener listener : listeners) {
       listener.methods().forEach(ListenerRouting::requireNoOwnRouting);
       ListenerMethod method = listener.methods().get(0);
       if (routing == null) {
-        throw method.refused(
+        throw method.declarationError(
             "it has an inbox, and the service has several databases. Say which one a message"
                 + " belongs to, with BowlineDatabases.routeInboxes");
       }
       if (listener.takesBatches() || listener.settings().sharesTransactions()) {
-        throw method.refused(
+        throw method.declarationError(
             "the messages of one transaction could belong to different databases. Take one message"
                 + " at a time, without messages-per-transaction");
       }
-      if (!(single.usual() instanceof PlatformTransactions)) {
-        throw method.refused(
+      if (!(single.defaultTransactions() instanceof PlatformTransactions)) {
+        throw method.declarationError(
             "the inboxes of several databases need Spring's transactions. Remove the bean of type"
                 + " ManagedTransactions");
       }
@@ -50,7 +50,7 @@ public record RoutedListenerInboxes(
     return List.of();
   }
 
-  /** Sharing is left to {@link #admit}, which refuses it with the right reason. */
+  /** Sharing is left to {@link #validateAndRegister}, which refuses it with the right reason. */
   @Override
   public boolean canShareTransactions() {
     return true;
@@ -65,7 +65,7 @@ public record RoutedListenerInboxes(
   public Inbox open(Listener listener) {
     // For one topic the consumer keeps the limit, which a customizer may have changed.
     int maxCalls =
-        listener.settings().declared().topics().maybeSeveral()
+        listener.settings().declared().topics().mayHaveSeveralTopics()
             ? concurrency(listener.settings()).orElseThrow()
             : Integer.MAX_VALUE;
     RoutedInbox.Settings settings =

@@ -22,13 +22,13 @@ public final class RunningListener implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RunningListener.class);
 
   /** How often the topics of a pattern are listed. */
-  private static final Duration LISTED_EVERY = Duration.ofSeconds(30);
+  private static final Duration TOPIC_LISTING_INTERVAL = Duration.ofSeconds(30);
 
   private final Listener listener;
   private final Topics topics;
   private final ListenerInboxes.@Nullable Inbox inbox;
-  private final Duration closedWithin;
-  private final Map<String, ReliableConsumer> consumers = new ConcurrentSkipListMap<>();
+  private final Duration closeTimeout;
+  private final Map<String, ReliableConsumer> consumersByTopic = new ConcurrentSkipListMap<>();
   private final Semaphore wakeUp = new Semaphore(0);
   private final OncePerMinute warnings = new OncePerMinute();
   private volatile List<String> failures = List.of();
@@ -40,15 +40,15 @@ public final class RunningListener implements AutoCloseable {
     List<String> list();
 
     /** Starts a consumer; a topic is new if it appeared after the listener's start. */
-    ReliableConsumer consume(String topic, boolean isNew);
+    ReliableConsumer startConsumer(String topic, boolean isNew);
   }
 
   private RunningListener(
       Listener listener,
       Topics topics,
       ListenerInboxes.@Nullable Inbox inbox,
-      Duration closedWithin) {
-    this.closedWithin = closedWithin;
+      Duration closeTimeout) {
+    this.closeTimeout = closeTimeout;
     this.listener = listener;
     this.topics = topics;
     this.inbox = inbox;
@@ -59,17 +59,17 @@ public final class RunningListener implements AutoCloseable {
       Listener listener,
       Topics topics,
       ListenerInboxes.@Nullable Inbox inbox,
-      Duration closedWithin) {
-    RunningListener running = new RunningListener(listener, topics, inbox, closedWithin);
+      Duration closeTimeout) {
+    RunningListener running = new RunningListener(listener, topics, inbox, closeTimeout);
     try {
-      topics.list().forEach(topic -> running.consume(topic, false));
+      topics.list().forEach(topic -> running.startConsumerIfAbsent(topic, false));
     } catch (RuntimeException | Error failure) {
       running.close();
       throw failure;
     }
     ListenerTopics named = listener.settings().declared().topics();
     if (named.isPattern()) {
-      if (running.consumers.isEmpty()) {
+      if (running.consumersByTopic.isEmpty()) {
         log.info("Listener {} waits for topics that match {}", listener, named.pattern());
       }
       new Thread(TracingAgent.suppressed(running::followPattern), "bowline-topics").start();
@@ -78,22 +78,22 @@ public final class RunningListener implements AutoCloseable {
   }
 
   /** Holds the lock, so that no consumer escapes a pause or the closing. */
-  private synchronized void consume(String topic, boolean isNew) {
-    if (!closed && !paused && !consumers.containsKey(topic)) {
-      consumers.put(topic, topics.consume(topic, isNew));
+  private synchronized void startConsumerIfAbsent(String topic, boolean isNew) {
+    if (!closed && !paused && !consumersByTopic.containsKey(topic)) {
+      consumersByTopic.put(topic, topics.startConsumer(topic, isNew));
     }
   }
 
   private void followPattern() {
     try {
       while (true) {
-        if (wakeUp.tryAcquire(LISTED_EVERY.toSeconds(), TimeUnit.SECONDS)) {
+        if (wakeUp.tryAcquire(TOPIC_LISTING_INTERVAL.toSeconds(), TimeUnit.SECONDS)) {
           wakeUp.drainPermits();
         }
         if (closed) {
           return;
         }
-        update();
+        syncConsumersWithTopics();
       }
     } catch (InterruptedException interrupted) {
       failures = List.of("the thread that lists its topics was interrupted");
@@ -101,21 +101,24 @@ public final class RunningListener implements AutoCloseable {
     }
   }
 
-  private void update() {
+  private void syncConsumersWithTopics() {
     List<String> failed = new ArrayList<>();
-    attempt(
+    runRecordingFailure(
         "list its topics",
         failed,
         () -> {
           List<String> listed = topics.list();
           listed.forEach(
-              topic -> attempt("read topic " + topic, failed, () -> consume(topic, true)));
-          close(consumers.keySet().stream().filter(topic -> !listed.contains(topic)).toList());
+              topic ->
+                  runRecordingFailure(
+                      "read topic " + topic, failed, () -> startConsumerIfAbsent(topic, true)));
+          closeConsumers(
+              consumersByTopic.keySet().stream().filter(topic -> !listed.contains(topic)).toList());
         });
     failures = List.copyOf(failed);
   }
 
-  private void attempt(String what, List<String> failed, Runnable step) {
+  private void runRecordingFailure(String what, List<String> failed, Runnable step) {
     try {
       step.run();
     } catch (RuntimeException | Error failure) {
@@ -137,22 +140,22 @@ public final class RunningListener implements AutoCloseable {
   }
 
   public List<ReliableConsumer> consumers() {
-    return List.copyOf(consumers.values());
+    return List.copyOf(consumersByTopic.values());
   }
 
   /** The name of its broker's bean; empty for the only one. */
-  public String broker() {
+  public String brokerBeanName() {
     return listener.settings().declared().broker();
   }
 
   synchronized void pause(String reason) {
     paused = true;
-    consumers.values().forEach(consumer -> consumer.pause(reason));
+    consumersByTopic.values().forEach(consumer -> consumer.pause(reason));
   }
 
   synchronized void resume() {
     paused = false;
-    consumers.values().forEach(ReliableConsumer::resume);
+    consumersByTopic.values().forEach(ReliableConsumer::resume);
   }
 
   @Override
@@ -161,17 +164,18 @@ public final class RunningListener implements AutoCloseable {
       closed = true;
     }
     wakeUp.release();
-    close(List.copyOf(consumers.keySet()));
+    closeConsumers(List.copyOf(consumersByTopic.keySet()));
     if (inbox != null) {
-      inbox.close().run();
+      inbox.closeAction().run();
     }
   }
 
-  private void close(List<String> some) {
+  private void closeConsumers(List<String> topicNames) {
     AtOnce.close(
-        some,
+        topicNames,
         topic ->
-            Optional.ofNullable(consumers.remove(topic)).ifPresent(one -> one.close(closedWithin)));
+            Optional.ofNullable(consumersByTopic.remove(topic))
+                .ifPresent(one -> one.close(closeTimeout)));
   }
 
   @Override

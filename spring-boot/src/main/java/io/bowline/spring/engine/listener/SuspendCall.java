@@ -16,7 +16,7 @@ import org.springframework.core.ResolvableType;
 
 /** One call of a {@code suspend fun}. Needs only Kotlin's standard library. */
 final class SuspendCall implements Continuation<Object> {
-  private final CompletableFuture<Object> end = new CompletableFuture<>();
+  private final CompletableFuture<Object> completion = new CompletableFuture<>();
 
   private SuspendCall() {}
 
@@ -36,9 +36,9 @@ final class SuspendCall implements Continuation<Object> {
     SuspendCall call = new SuspendCall();
     @Nullable Object[] all = Arrays.copyOf(arguments, arguments.length + 1);
     all[arguments.length] = call;
-    return IntrinsicsKt.getCOROUTINE_SUSPENDED().equals(method.call(all))
-        ? call.end
-        : Listener.DONE;
+    return IntrinsicsKt.getCOROUTINE_SUSPENDED().equals(method.invokeDirectly(all))
+        ? call.completion
+        : Listener.COMPLETED;
   }
 
   @Override
@@ -52,9 +52,9 @@ final class SuspendCall implements Continuation<Object> {
       if (result != null) { // Spring's proxies resume with null instead of Unit
         ResultKt.throwOnFailure(result);
       }
-      end.complete(Unit.INSTANCE);
+      completion.complete(Unit.INSTANCE);
     } catch (Throwable failure) { // Kotlin throws checked exceptions too
-      end.completeExceptionally(failure);
+      completion.completeExceptionally(failure);
     }
   }
 }

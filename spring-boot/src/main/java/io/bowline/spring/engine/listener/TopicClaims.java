@@ -10,18 +10,18 @@ import java.util.concurrent.ConcurrentHashMap;
  * messages of a topic, whatever their types and filters. Thread-safe.
  */
 public final class TopicClaims {
-  private final Map<List<String>, Listener> readers = new ConcurrentHashMap<>();
+  private final Map<List<String>, Listener> listenersBySubscription = new ConcurrentHashMap<>();
 
   void claim(Listener listener, String topic) {
     ListenerSettings.Declared declared = listener.settings().declared();
     Listener first =
-        readers.computeIfAbsent(
+        listenersBySubscription.computeIfAbsent(
             List.of(declared.broker(), topic, declared.group()), any -> listener);
     if (!first.settings().declared().topics().equals(declared.topics())) {
       throw listener
           .methods()
           .get(0)
-          .refused(
+          .declarationError(
               "%s of group %s also reads %s, so each would get only some of its messages: give both the same topics, or each its own group"
                   .formatted(first, declared.group(), topic));
     }

@@ -17,17 +17,20 @@ import org.springframework.transaction.TransactionManager;
 
 /** The inboxes and gap stores of listeners, in MongoDB. */
 public record MongoListenerStores(
-    SpringMongo database, Duration remembers, Duration timeout, ListenerTransactions transactions)
+    SpringMongo database,
+    Duration inboxRetention,
+    Duration timeout,
+    ListenerTransactions transactions)
     implements ListenerInboxes, ListenerStores {
   @Override
-  public void admit(List<Listener> listeners) {
+  public void validateAndRegister(List<Listener> listeners) {
     listeners.forEach(Listener::requireNoConnection);
-    listeners.forEach(this::inbox);
+    listeners.forEach(this::createInbox);
   }
 
   @Override
   public Inbox open(Listener listener) {
-    MongoInbox inbox = inbox(listener);
+    MongoInbox inbox = createInbox(listener);
     return new Inbox(
         inbox.handler((message, session) -> listener.handle(List.of(message), null)),
         inbox.batchHandler((messages, session) -> listener.handle(messages, null)),
@@ -35,22 +38,26 @@ public record MongoListenerStores(
         () -> {});
   }
 
-  private MongoInbox inbox(Listener listener) {
-    Duration allowed = Duration.ofSeconds(transactions.askedBy(listener, this::conflict).timeout());
+  private MongoInbox createInbox(Listener listener) {
+    Duration allowed =
+        Duration.ofSeconds(
+            transactions.attributesRequestedBy(listener, this::findConflict).timeoutSeconds());
     return MongoInbox.in(database.client(), database.name(), listener.group())
-        .remembers(remembers)
-        .transactions(database.transactions(Collections.max(List.of(allowed, timeout))));
+        .remembers(inboxRetention)
+        .transactions(database.inboxTransactions(Collections.max(List.of(allowed, timeout))));
   }
 
-  private @Nullable String conflict(@Nullable TransactionManager named, Asked asked) {
-    if (asked.isolation() != Asked.USUAL.isolation()) {
+  private @Nullable String findConflict(@Nullable TransactionManager named, Asked asked) {
+    if (asked.isolation() != Asked.DEFAULTS.isolation()) {
       return "has an isolation, which MongoDB cannot set: remove it";
     }
-    return named == null || database.isManagedBy(named) ? null : ListenerTransactions.OTHER_MANAGER;
+    return named == null || database.isManagedBy(named)
+        ? null
+        : ListenerTransactions.OTHER_MANAGER_MESSAGE;
   }
 
   @Override
-  public void check(String what, boolean attempts) {
+  public void requireAvailable(String what, boolean attempts) {
     if (attempts) {
       throw new IllegalStateException(
           what

@@ -31,30 +31,30 @@ public record MongoOutboxWriter(MongoOutbox outbox, SpringMongo database) implem
   @Override
   public List<String> append(List<Message> messages) {
     try {
-      List<String> ids = outbox.append(database.session(), messages);
+      List<String> ids = outbox.append(database.currentSession(), messages);
       TransactionSynchronizationManager.registerSynchronization(new WakeAfterCommit(outbox));
       return ids;
     } catch (MongoException failure) {
-      throw database.translated(failure);
+      throw database.translateException(failure);
     }
   }
 
   @Override
   public String schedule(Message message, Instant due) {
-    throw noScheduling();
+    throw refuseScheduling();
   }
 
   @Override
   public boolean reschedule(String id, Instant due) {
-    throw noScheduling();
+    throw refuseScheduling();
   }
 
   @Override
   public boolean cancel(String id) {
-    throw noScheduling();
+    throw refuseScheduling();
   }
 
-  private IllegalStateException noScheduling() {
+  private IllegalStateException refuseScheduling() {
     IllegalStateException refusal =
         new IllegalStateException(
             "Outbox %s is in MongoDB, which has no scheduled sends".formatted(name()));
@@ -64,6 +64,6 @@ public record MongoOutboxWriter(MongoOutbox outbox, SpringMongo database) implem
 
   @Override
   public void preventCommit(RuntimeException cause) {
-    outbox.preventCommit(database.session());
+    outbox.preventCommit(database.currentSession());
   }
 }

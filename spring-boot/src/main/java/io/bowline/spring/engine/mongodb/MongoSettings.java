@@ -14,7 +14,7 @@ import org.springframework.core.env.Environment;
 /** The properties that differ on MongoDB, or that only a SQL database can honour. */
 public final class MongoSettings {
   /** The properties that need a SQL database, each with the reason why MongoDB cannot honour it. */
-  private static final Map<String, String> SQL_ONLY =
+  private static final Map<String, String> SQL_ONLY_PROPERTIES =
       new TreeMap<>(
           Map.of(
               "bowline.outbox.keep-sent", "keeps no sent messages",
@@ -43,14 +43,14 @@ public final class MongoSettings {
    *
    * @throws IllegalStateException if such a property is set, naming it
    */
-  public static void check(Environment environment, boolean scheduling) {
+  public static void requireNoSqlOnlyProperties(Environment environment, boolean scheduling) {
     if (scheduling) {
-      throw refusal("bowline.outbox.scheduling", "has no scheduled sends");
+      throw sqlOnlyPropertyError("bowline.outbox.scheduling", "has no scheduled sends");
     }
-    SQL_ONLY.forEach(
+    SQL_ONLY_PROPERTIES.forEach(
         (name, missing) -> {
           if (isSet(environment, ConfigurationPropertyName.of(name))) {
-            throw refusal(name, missing);
+            throw sqlOnlyPropertyError(name, missing);
           }
         });
   }
@@ -65,7 +65,7 @@ public final class MongoSettings {
     return false;
   }
 
-  private static IllegalStateException refusal(String property, String missing) {
+  private static IllegalStateException sqlOnlyPropertyError(String property, String missing) {
     return new IllegalStateException(
         "%s is set, but on MongoDB Bowline %s. Remove the property, or use a SQL database"
             .formatted(property, missing));

@@ -87,7 +87,7 @@ public final class SpringMongo {
    *
    * @throws IllegalStateException if that is not one of this database
    */
-  ClientSession session() {
+  ClientSession currentSession() {
     Object holder = TransactionSynchronizationManager.getResource(factory);
     if (holder != null
         && ReflectionUtils.invokeMethod(sessionOfHolder, holder) instanceof ClientSession session
@@ -100,7 +100,7 @@ public final class SpringMongo {
   }
 
   /** Translates an exception of the driver to what {@code MongoTemplate} would throw. */
-  RuntimeException translated(MongoException failure) {
+  RuntimeException translateException(MongoException failure) {
     RuntimeException translated =
         factory.getExceptionTranslator().translateExceptionIfPossible(failure);
     return translated == null ? failure : translated;
@@ -110,14 +110,14 @@ public final class SpringMongo {
    * New transactions with this timeout, for an inbox, whatever the client prefers. Every exception
    * rolls them back.
    */
-  MongoTransactions transactions(Duration timeout) {
+  MongoTransactions inboxTransactions(Duration timeout) {
     DefaultTransactionAttribute definition =
         new DefaultTransactionAttribute(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
     definition.setLabels(List.of("mongo:readPreference=primary", "mongo:writeConcern=majority"));
     return work -> {
       TransactionStatus status = manager.getTransaction(definition);
       try {
-        ClientSession session = session();
+        ClientSession session = currentSession();
         // Spring Data ignores the timeout of a definition, and would wait for a hanging primary.
         ClientSession committing = MongoTransactions.adopt(session, timeout);
         work.in(session);

@@ -19,19 +19,21 @@ import org.springframework.beans.PropertyAccessorFactory;
 
 /** The converters of the application's template and listeners. Loaded only with Spring AMQP. */
 final class AmqpConverters {
-  static final String TYPE = "amqp.support.converter.MessageConverter";
+  static final String CONVERTER_TYPE = "amqp.support.converter.MessageConverter";
 
-  private static final String ENCODING = "content-encoding";
+  private static final String CONTENT_ENCODING = "content-encoding";
 
   private final MessageConverter reader;
   private final MessageConverter writer;
 
   AmqpConverters(SpringBeans beans) {
-    this.reader = (MessageConverter) beans.unique(TYPE).orElseGet(SimpleMessageConverter::new);
+    this.reader =
+        (MessageConverter)
+            beans.findUniqueBean(CONVERTER_TYPE).orElseGet(SimpleMessageConverter::new);
     this.writer =
         (MessageConverter)
             beans
-                .unique("amqp.rabbit.core.RabbitTemplate")
+                .findUniqueBean("amqp.rabbit.core.RabbitTemplate")
                 .map(
                     template ->
                         PropertyAccessorFactory.forBeanPropertyAccess(template)
@@ -50,7 +52,7 @@ final class AmqpConverters {
     try {
       var converted = writer.toMessage(value, new MessageProperties());
       return Optional.of(
-          described(message.body(converted.getBody()), converted.getMessageProperties()));
+          withAmqpProperties(message.body(converted.getBody()), converted.getMessageProperties()));
     } catch (MessageConversionException failure) {
       throw new IllegalArgumentException(
           "%s cannot write a %s for topic %s"
@@ -59,19 +61,21 @@ final class AmqpConverters {
     }
   }
 
-  private static Message described(Message message, MessageProperties properties) {
+  private static Message withAmqpProperties(Message message, MessageProperties properties) {
     Map<String, String> headers = new LinkedHashMap<>();
     properties.getHeaders().forEach((name, value) -> headers.put(name, String.valueOf(value)));
     Message typed =
-        AmqpFormat.with(message.headers(headers), Codec.CONTENT_TYPE, properties.getContentType());
-    return AmqpFormat.with(typed, ENCODING, properties.getContentEncoding());
+        AmqpFormat.withPropertyIfAbsent(
+            message.headers(headers), Codec.CONTENT_TYPE, properties.getContentType());
+    return AmqpFormat.withPropertyIfAbsent(
+        typed, CONTENT_ENCODING, properties.getContentEncoding());
   }
 
   Object read(Received message, Type type) {
     MessageProperties properties = new MessageProperties();
     message.headers().forEach(properties::setHeader);
-    AmqpFormat.property(message, Codec.CONTENT_TYPE).ifPresent(properties::setContentType);
-    properties.setContentEncoding(AmqpFormat.property(message, ENCODING).orElse(null));
+    AmqpFormat.readProperty(message, Codec.CONTENT_TYPE).ifPresent(properties::setContentType);
+    properties.setContentEncoding(AmqpFormat.readProperty(message, CONTENT_ENCODING).orElse(null));
     properties.setInferredArgumentType(type);
     try {
       return reader.fromMessage(

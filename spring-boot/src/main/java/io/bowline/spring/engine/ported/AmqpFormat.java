@@ -20,7 +20,7 @@ import org.springframework.util.function.SingletonSupplier;
  */
 public final class AmqpFormat implements ValueFormat {
   /** The prefix of the headers that the transport writes as AMQP properties. */
-  private static final String PROPERTY = "bowline-property:";
+  private static final String PROPERTY_HEADER_PREFIX = "bowline-property:";
 
   /**
    * The converters are looked up lazily, since one may depend on a bean that sends. There are none
@@ -31,7 +31,10 @@ public final class AmqpFormat implements ValueFormat {
   AmqpFormat(SpringBeans beans) {
     this.converters =
         SingletonSupplier.of(
-            () -> beans.type(AmqpConverters.TYPE).map(present -> new AmqpConverters(beans)));
+            () ->
+                beans
+                    .findClass(AmqpConverters.CONVERTER_TYPE)
+                    .map(present -> new AmqpConverters(beans)));
   }
 
   @Override
@@ -40,7 +43,7 @@ public final class AmqpFormat implements ValueFormat {
     return converters
         .get()
         .flatMap(all -> all.write(value, message))
-        .or(() -> plain(value, message));
+        .or(() -> writeTextOrBytes(value, message));
   }
 
   /** The headers that a copy has from its original describe another body. */
@@ -49,23 +52,26 @@ public final class AmqpFormat implements ValueFormat {
         given.raw().map(raw -> raw.rest(given.headers())).orElse(given.headers());
     Message message = given;
     for (String name : List.of(Codec.CONTENT_TYPE, "content-encoding", "correlation-id")) {
-      message = with(message, name, own.get(name));
+      message = withPropertyIfAbsent(message, name, own.get(name));
     }
     return message;
   }
 
-  private static Optional<Message> plain(Object value, Message message) {
+  private static Optional<Message> writeTextOrBytes(Object value, Message message) {
     if (value instanceof String text) {
-      return Optional.of(with(message.text(text), Codec.CONTENT_TYPE, "text/plain"));
+      return Optional.of(
+          withPropertyIfAbsent(message.text(text), Codec.CONTENT_TYPE, "text/plain"));
     }
     return value instanceof byte[] bytes
-        ? Optional.of(with(message.body(bytes), Codec.CONTENT_TYPE, Codec.bytes().contentType()))
+        ? Optional.of(
+            withPropertyIfAbsent(
+                message.body(bytes), Codec.CONTENT_TYPE, Codec.bytes().contentType()))
         : Optional.empty();
   }
 
   @Override
-  public Message describe(Message json) {
-    return with(
+  public Message addLegacyMetadata(Message json) {
+    return withPropertyIfAbsent(
         withOwnProperties(json), Codec.CONTENT_TYPE, json.headers().get(Codec.CONTENT_TYPE));
   }
 
@@ -76,24 +82,24 @@ public final class AmqpFormat implements ValueFormat {
           message, "it is a batch of a BatchingRabbitTemplate. Send the messages one by one");
     }
     Object value = converters.get().map(all -> all.read(message, type)).orElse(message.body());
-    boolean json = property(message, Codec.CONTENT_TYPE).orElse("").contains("json");
+    boolean json = readProperty(message, Codec.CONTENT_TYPE).orElse("").contains("json");
     return json && value instanceof byte[] && type != byte[].class
-        ? JsonText.unquoted(message.text())
+        ? JsonText.unquote(message.text())
         : value;
   }
 
   /** The message with an AMQP property, unless the caller has set it. */
-  static Message with(Message message, String property, @Nullable String value) {
-    return value == null || message.headers().containsKey(PROPERTY + property)
+  static Message withPropertyIfAbsent(Message message, String property, @Nullable String value) {
+    return value == null || message.headers().containsKey(PROPERTY_HEADER_PREFIX + property)
         ? message
-        : message.header(PROPERTY + property, value);
+        : message.header(PROPERTY_HEADER_PREFIX + property, value);
   }
 
   /** An AMQP property; on other brokers, and from senders that are not ported, it is a header. */
-  public static Optional<String> property(Received message, String name) {
+  public static Optional<String> readProperty(Received message, String name) {
     return Stream.of(
             message.raw().properties().get(name),
-            message.headers().get(PROPERTY + name),
+            message.headers().get(PROPERTY_HEADER_PREFIX + name),
             message.headers().get(name))
         .filter(Objects::nonNull)
         .findFirst();

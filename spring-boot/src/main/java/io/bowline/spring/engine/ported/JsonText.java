@@ -13,7 +13,7 @@ public final class JsonText {
   private JsonText() {}
 
   /** The headers, without the quotes that Spring Kafka puts around a UUID, a time or an enum. */
-  public static Map<String, String> headers(Map<String, String> sent) {
+  public static Map<String, String> unquoteHeaders(Map<String, String> sent) {
     String types = sent.get("spring_json_header_types");
     if (types == null) {
       return sent;
@@ -23,23 +23,23 @@ public final class JsonText {
         (name, value) -> {
           String entry = '"' + name + "\":";
           return types.contains(entry) && !types.contains(entry + "\"java.lang.String\"")
-              ? unquoted(value)
+              ? unquote(value)
               : value;
         });
     return plain;
   }
 
   /** The content of a JSON string; any other JSON as it is. */
-  static String unquoted(String json) {
+  static String unquote(String json) {
     if (json.length() < 2 || !json.startsWith("\"") || !json.endsWith("\"")) {
       return json;
     }
     return ESCAPE
         .matcher(json.substring(1, json.length() - 1))
-        .replaceAll(escape -> Matcher.quoteReplacement(unescaped(escape.group(1))));
+        .replaceAll(escape -> Matcher.quoteReplacement(decodeEscape(escape.group(1))));
   }
 
-  private static String unescaped(String code) {
+  private static String decodeEscape(String code) {
     if (code.length() == 5) {
       return Character.toString(Integer.parseInt(code.substring(1), 16));
     }

@@ -33,23 +33,23 @@ final class KafkaFormat implements ValueFormat {
   private final boolean readsBytes;
 
   /** Whether the service has said that no failure of its deserializer is retried. */
-  private final boolean failsForGood;
+  private final boolean failuresArePermanent;
 
   KafkaFormat(Translation translation, SerializerProperties own, SpringBeans beans) {
-    Map<String, String> producer = new HashMap<>(translation.producer);
-    Map<String, String> consumer = new HashMap<>(translation.consumer);
+    Map<String, String> producer = new HashMap<>(translation.producerSettings);
+    Map<String, String> consumer = new HashMap<>(translation.consumerSettings);
     producer.putAll(own.ofClient());
     consumer.putAll(own.ofClient());
 
-    this.failsForGood = unwrapErrorHandling(consumer);
-    this.writer = codec(producer, "producer", "serializer", beans);
-    this.reader = codec(consumer, "consumer", "deserializer", beans);
+    this.failuresArePermanent = unwrapErrorHandling(consumer);
+    this.writer = createCodec(producer, "producer", "serializer", beans);
+    this.reader = createCodec(consumer, "consumer", "deserializer", beans);
     this.readsBytes = consumer.getOrDefault("value.deserializer", "").contains("ByteArray");
     this.converter =
         SingletonSupplier.of(
             () ->
                 beans
-                    .unique("kafka.support.converter.RecordMessageConverter")
+                    .findUniqueBean("kafka.support.converter.RecordMessageConverter")
                     .map(bean -> new RecordConverter(bean)));
   }
 
@@ -73,7 +73,7 @@ final class KafkaFormat implements ValueFormat {
     try {
       return codec.decode(message);
     } catch (RuntimeException failure) {
-      if (!failsForGood || failure instanceof Postponed || failure instanceof Undecodable) {
+      if (!failuresArePermanent || failure instanceof Postponed || failure instanceof Undecodable) {
         throw failure;
       }
       // The error names only the exceptions' classes, since their messages may quote the body.
@@ -89,12 +89,12 @@ final class KafkaFormat implements ValueFormat {
   }
 
   /** Returns no codec for plain text and bytes, which need no further module. */
-  private static @Nullable Codec<Object> codec(
+  private static @Nullable Codec<Object> createCodec(
       Map<String, String> settings, String client, String kind, SpringBeans beans) {
     String property = "spring.kafka.%s.value-%s".formatted(client, kind);
     String named = settings.get("value." + kind);
     List<String> factories =
-        beans.declared("kafka.core." + StringUtils.capitalize(client) + "Factory");
+        beans.applicationBeanNames("kafka.core." + StringUtils.capitalize(client) + "Factory");
     if (named == null && !factories.isEmpty()) {
       throw new IllegalStateException(
           "bowline.ported is true, and Bowline cannot see the settings of the bean %s. Write them under spring.kafka.%s, at least %s"

@@ -11,24 +11,24 @@ import org.springframework.util.unit.DataSize;
 /** What the properties {@code spring.kafka.*} mean for Bowline. */
 final class KafkaRules {
   /** The default of the annotation's {@code batch}. */
-  private static final int BATCH = 100;
+  private static final int DEFAULT_BATCH_SIZE = 100;
 
-  private static final String TRANSACTIONS =
+  private static final String TRANSACTIONS_ADVICE =
       "Bowline does not use Kafka's transactions. Remove it, and send through the"
           + " TransactionalOutbox (bowline.outbox.name)";
-  private static final String PARTITIONS =
+  private static final String PARTITIONER_ADVICE =
       "Bowline partitions as Kafka does by default, so keys would move. Let all groups catch up and"
           + " remove it, or move it to the factory of a KafkaTemplate that stays";
 
   /** The settings of Kafka's clients that Bowline refuses, each with what to do instead. */
-  private static final Map<String, String> REFUSED =
+  private static final Map<String, String> ADVICE_BY_REFUSED_SETTING =
       Map.of(
           "transactional.id",
-          TRANSACTIONS,
+          TRANSACTIONS_ADVICE,
           "partitioner.class",
-          PARTITIONS,
+          PARTITIONER_ADVICE,
           "partitioner.ignore.keys",
-          PARTITIONS,
+          PARTITIONER_ADVICE,
           "interceptor.classes",
           "Kafka's interceptors would see bytes. Remove it, and declare a bean of type"
               + " MessageInterceptor or HandlerInterceptor",
@@ -37,9 +37,9 @@ final class KafkaRules {
           "key.deserializer",
           "write spring.kafka.consumer.key-deserializer");
 
-  private static final List<String> OF_PRODUCER =
+  private static final List<String> FORWARDED_PRODUCER_SETTINGS =
       List.of("compression.type", "linger.ms", "batch.size", "buffer.memory", "max.request.size");
-  private static final List<String> OF_CONSUMER =
+  private static final List<String> FORWARDED_CONSUMER_SETTINGS =
       List.of(
           "isolation.level",
           "partition.assignment.strategy",
@@ -49,123 +49,141 @@ final class KafkaRules {
           "heartbeat.interval.ms",
           "client.rack");
 
-  private final BootProperties boot;
-  private final Translation to;
+  private final BootProperties bootProperties;
+  private final Translation translation;
 
-  KafkaRules(BootProperties boot, Translation to) {
-    this.boot = boot;
-    this.to = to;
+  KafkaRules(BootProperties bootProperties, Translation translation) {
+    this.bootProperties = bootProperties;
+    this.translation = translation;
   }
 
   void apply(String system) {
-    Map<String, String> common = properties("");
-    to.producer.putAll(common);
-    to.consumer.putAll(common);
-    producer();
-    consumer();
-    start(system);
-    listeners();
+    Map<String, String> common = readAndCheckProperties("");
+    translation.producerSettings.putAll(common);
+    translation.consumerSettings.putAll(common);
+    translateProducer();
+    translateConsumer();
+    translateOffsetReset(system);
+    translateListener();
   }
 
-  private Map<String, String> properties(String level) {
-    Map<String, String> all = boot.map(level + "properties");
+  private Map<String, String> readAndCheckProperties(String level) {
+    Map<String, String> all = bootProperties.readMap(level + "properties");
     all.forEach(
         (key, value) -> {
-          String property = boot.name(level + "properties." + key);
-          String instead = REFUSED.get(key);
+          String property = bootProperties.fullName(level + "properties." + key);
+          String instead = ADVICE_BY_REFUSED_SETTING.get(key);
           if (instead != null && !value.isBlank() && !value.equalsIgnoreCase("false")) {
-            to.refuse(property, instead);
-          } else if (OF_PRODUCER.contains(key)
-              || OF_CONSUMER.contains(key)
+            translation.addRefusal(property, instead);
+          } else if (FORWARDED_PRODUCER_SETTINGS.contains(key)
+              || FORWARDED_CONSUMER_SETTINGS.contains(key)
               || key.matches("(spring|key|value|schema)\\..*|auto\\.offset\\.reset")) {
-            boot.used(property);
+            bootProperties.markUsed(property);
           }
         });
     return all;
   }
 
-  private void producer() {
+  private void translateProducer() {
     for (String name : List.of("key-serializer", "value-serializer", "compression-type")) {
-      boot.text("producer." + name).ifPresent(value -> to.producer.put(dotted(name), value));
+      bootProperties
+          .readText("producer." + name)
+          .ifPresent(value -> translation.producerSettings.put(toDottedName(name), value));
     }
     for (String name : List.of("batch-size", "buffer-memory")) {
-      boot.value("producer." + name, DataSize.class)
-          .ifPresent(size -> to.producer.put(dotted(name), "" + size.toBytes()));
+      bootProperties
+          .readValue("producer." + name, DataSize.class)
+          .ifPresent(
+              size -> translation.producerSettings.put(toDottedName(name), "" + size.toBytes()));
     }
     for (String name :
         List.of("producer.transaction-id-prefix", "template.transaction-id-prefix")) {
-      boot.text(name).ifPresent(any -> to.refuse(boot.name(name), TRANSACTIONS));
+      bootProperties
+          .readText(name)
+          .ifPresent(
+              any -> translation.addRefusal(bootProperties.fullName(name), TRANSACTIONS_ADVICE));
     }
-    to.producer.putAll(properties("producer."));
-    pass(to.producer, OF_PRODUCER);
+    translation.producerSettings.putAll(readAndCheckProperties("producer."));
+    forwardToTransport(translation.producerSettings, FORWARDED_PRODUCER_SETTINGS);
   }
 
-  private void consumer() {
+  private void translateConsumer() {
     for (String name : List.of("key-deserializer", "value-deserializer", "auto-offset-reset")) {
-      boot.text("consumer." + name).ifPresent(value -> to.consumer.put(dotted(name), value));
+      bootProperties
+          .readText("consumer." + name)
+          .ifPresent(value -> translation.consumerSettings.put(toDottedName(name), value));
     }
-    boot.text("consumer.isolation-level")
-        .map(level -> BootProperties.relaxed(level).replace("read", "read_"))
-        .ifPresent(level -> to.consumer.put("isolation.level", level));
-    boot.value("consumer.heartbeat-interval", Duration.class)
-        .ifPresent(time -> to.consumer.put("heartbeat.interval.ms", "" + time.toMillis()));
-    to.consumer.putAll(properties("consumer."));
-    pass(to.consumer, OF_CONSUMER);
+    bootProperties
+        .readText("consumer.isolation-level")
+        .map(level -> BootProperties.normalizeName(level).replace("read", "read_"))
+        .ifPresent(level -> translation.consumerSettings.put("isolation.level", level));
+    bootProperties
+        .readValue("consumer.heartbeat-interval", Duration.class)
+        .ifPresent(
+            time ->
+                translation.consumerSettings.put("heartbeat.interval.ms", "" + time.toMillis()));
+    translation.consumerSettings.putAll(readAndCheckProperties("consumer."));
+    forwardToTransport(translation.consumerSettings, FORWARDED_CONSUMER_SETTINGS);
   }
 
-  private void pass(Map<String, String> settings, List<String> keys) {
+  private void forwardToTransport(Map<String, String> settings, List<String> keys) {
     settings.forEach(
         (key, value) -> {
           if (keys.contains(key)) {
-            to.client.put(key, value);
+            translation.transportSettings.put(key, value);
           }
         });
   }
 
-  private void start(String system) {
-    String reset = to.consumer.getOrDefault("auto.offset.reset", "latest").strip();
+  private void translateOffsetReset(String system) {
+    String reset = translation.consumerSettings.getOrDefault("auto.offset.reset", "latest").strip();
     if (reset.equalsIgnoreCase("latest")) {
       if (!system.equals("memory")) { // a test's broker begins empty
-        to.set("listener.from", "newest");
+        translation.setDefault("listener.from", "newest");
       }
-    } else if (!reset.equalsIgnoreCase("earliest") && !to.has("listener.from")) {
-      to.refuse(
-          boot.name("consumer.auto-offset-reset"),
+    } else if (!reset.equalsIgnoreCase("earliest")
+        && !translation.isSetByApplication("listener.from")) {
+      translation.addRefusal(
+          bootProperties.fullName("consumer.auto-offset-reset"),
           "only earliest and latest are supported. Set bowline.listener.from to oldest, newest or a"
               + " time");
     }
   }
 
-  private void listeners() {
-    boot.flag("listener.auto-startup").ifPresent(on -> to.set("listener.auto-startup", on));
-    boot.value("listener.concurrency", Integer.class)
-        .ifPresent(threads -> to.set("listener.concurrency", threads));
-    if (boot.flag("retry.topic.enabled").orElse(false) && !to.has("listener.retry.attempts")) {
-      to.refuse(
-          boot.name("retry.topic.enabled"),
+  private void translateListener() {
+    bootProperties
+        .readFlag("listener.auto-startup")
+        .ifPresent(on -> translation.setDefault("listener.auto-startup", on));
+    bootProperties
+        .readValue("listener.concurrency", Integer.class)
+        .ifPresent(threads -> translation.setDefault("listener.concurrency", threads));
+    if (bootProperties.readFlag("retry.topic.enabled").orElse(false)
+        && !translation.isSetByApplication("listener.retry.attempts")) {
+      translation.addRefusal(
+          bootProperties.fullName("retry.topic.enabled"),
           "Bowline reads no retry topics. Let them run empty, and set"
               + " bowline.listener.retry.attempts and bowline.listener.dead-letters");
     }
-    if (boot.text("listener.type").filter("batch"::equalsIgnoreCase).isPresent()
-        && polledRecords() < BATCH) {
-      to.refuse(
-          boot.name("consumer.max-poll-records"),
+    if (bootProperties.readText("listener.type").filter("batch"::equalsIgnoreCase).isPresent()
+        && maxPollRecords() < DEFAULT_BATCH_SIZE) {
+      translation.addRefusal(
+          bootProperties.fullName("consumer.max-poll-records"),
           "it would not limit a batch. Remove it, and write @BowlineListener(batch = %d)"
-              .formatted(polledRecords()));
+              .formatted(maxPollRecords()));
     }
   }
 
-  private int polledRecords() {
+  private int maxPollRecords() {
     return Stream.of(
             "consumer.properties.max.poll.records",
             "consumer.max-poll-records",
             "properties.max.poll.records")
-        .flatMap(name -> boot.value(name, Integer.class).stream())
+        .flatMap(name -> bootProperties.readValue(name, Integer.class).stream())
         .findFirst()
-        .orElse(BATCH);
+        .orElse(DEFAULT_BATCH_SIZE);
   }
 
-  private static String dotted(String name) {
+  private static String toDottedName(String name) {
     return name.replace('-', '.');
   }
 }

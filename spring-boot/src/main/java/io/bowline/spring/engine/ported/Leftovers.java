@@ -21,11 +21,11 @@ import org.springframework.core.env.Environment;
 public final class Leftovers {
   private static final Logger log = LoggerFactory.getLogger(Leftovers.class);
 
-  private static final String CONTAINERS = "bowline.listener";
-  private static final String FAILURES = "bowline.listener.retry and deadLetters";
+  private static final String CONTAINER_REPLACEMENT = "bowline.listener";
+  private static final String ERROR_HANDLER_REPLACEMENT = "bowline.listener.retry and deadLetters";
 
   /** What takes the place of each type of bean. */
-  private static final Map<String, String> REPLACED =
+  private static final Map<String, String> REPLACEMENTS_BY_BEAN_TYPE =
       Map.ofEntries(
           entry("kafka.core.ConsumerFactory", "spring.kafka.consumer"),
           entry("kafka.core.ProducerFactory", "spring.kafka.producer"),
@@ -43,21 +43,21 @@ public final class Leftovers {
               "spring.kafka.producer"),
           entry(
               "kafka.config.KafkaListenerContainerFactory",
-              CONTAINERS + " and a RecordMessageConverter bean"),
-          entry("kafka.config.ContainerCustomizer", CONTAINERS),
-          entry("kafka.listener.CommonErrorHandler", FAILURES),
-          entry("kafka.retrytopic.RetryTopicConfiguration", FAILURES),
+              CONTAINER_REPLACEMENT + " and a RecordMessageConverter bean"),
+          entry("kafka.config.ContainerCustomizer", CONTAINER_REPLACEMENT),
+          entry("kafka.listener.CommonErrorHandler", ERROR_HANDLER_REPLACEMENT),
+          entry("kafka.retrytopic.RetryTopicConfiguration", ERROR_HANDLER_REPLACEMENT),
           entry("kafka.listener.adapter.RecordFilterStrategy", "the annotation's filter"),
           entry("kafka.listener.RecordInterceptor", "a HandlerInterceptor"),
           entry("kafka.listener.BatchInterceptor", "a HandlerInterceptor"),
           entry("amqp.rabbit.connection.ConnectionFactory", "spring.rabbitmq"),
           entry(
               "amqp.rabbit.listener.RabbitListenerContainerFactory",
-              CONTAINERS + " and a MessageConverter bean"),
-          entry("amqp.rabbit.config.ContainerCustomizer", CONTAINERS),
+              CONTAINER_REPLACEMENT + " and a MessageConverter bean"),
+          entry("amqp.rabbit.config.ContainerCustomizer", CONTAINER_REPLACEMENT),
           entry("kafka.annotation.KafkaListenerConfigurer", "a converter bean and @Valid"),
           entry("amqp.rabbit.annotation.RabbitListenerConfigurer", "a converter bean and @Valid"),
-          entry("amqp.rabbit.retry.MessageRecoverer", FAILURES));
+          entry("amqp.rabbit.retry.MessageRecoverer", ERROR_HANDLER_REPLACEMENT));
 
   private Leftovers() {}
 
@@ -67,8 +67,8 @@ public final class Leftovers {
    */
   public static void check(
       Translation translation, Environment environment, ConfigurableListableBeanFactory beans) {
-    if (!translation.unused().isEmpty()) {
-      log.info("Bowline's listeners and sender do not need {}", translation.unused());
+    if (!translation.unusedProperties().isEmpty()) {
+      log.info("Bowline's listeners and sender do not need {}", translation.unusedProperties());
     }
     List<String> ignored =
         Binder.get(environment)
@@ -81,10 +81,10 @@ public final class Leftovers {
 
   private static void refuseBeans(SpringProject project, List<String> ignored, SpringBeans beans) {
     Set<String> found = new TreeSet<>();
-    REPLACED.forEach(
+    REPLACEMENTS_BY_BEAN_TYPE.forEach(
         (type, instead) -> {
           if (type.contains("kafka.") == (project == SpringProject.KAFKA)) {
-            beans.declared(type).stream()
+            beans.applicationBeanNames(type).stream()
                 .filter(name -> !ignored.contains(name))
                 .forEach(name -> found.add("- " + name + ": use " + instead));
           }

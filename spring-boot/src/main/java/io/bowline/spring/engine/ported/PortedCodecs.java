@@ -60,7 +60,7 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
   }
 
   @SuppressWarnings("unchecked") // the codec only gets values of this type
-  private Codec<Object> json(Type type) {
+  private Codec<Object> createJsonCodec(Type type) {
     return (Codec<Object>)
         beans.getBeanProvider(ValueCodecs.class).stream()
             .filter(other -> other != this)
@@ -75,13 +75,13 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
 
   private final class OfType implements Codec<Object> {
     private final Type type;
-    private final Class<?> raw;
-    private final Supplier<Codec<Object>> json;
+    private final Class<?> rawClass;
+    private final Supplier<Codec<Object>> jsonCodec;
 
     OfType(Type type) {
       this.type = type;
-      this.raw = ResolvableType.forType(type).toClass();
-      this.json = SingletonSupplier.of(() -> json(type));
+      this.rawClass = ResolvableType.forType(type).toClass();
+      this.jsonCodec = SingletonSupplier.of(() -> createJsonCodec(type));
     }
 
     @Override
@@ -99,33 +99,33 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
     public Message write(Object value, Message message) {
       return format
           .write(value, message)
-          .orElseGet(() -> format.describe(message.body(value, json.get())));
+          .orElseGet(() -> format.addLegacyMetadata(message.body(value, jsonCodec.get())));
     }
 
     @Override
     public Object decode(Received message) {
       Object value = format.read(message, type);
-      if (ClassUtils.isAssignableValue(raw, value)) {
+      if (ClassUtils.isAssignableValue(rawClass, value)) {
         return value;
       }
       if (!(value instanceof String || value instanceof byte[])) {
-        return converted(message, value);
+        return convertToTargetType(message, value);
       }
-      if (raw == byte[].class) {
+      if (rawClass == byte[].class) {
         return message.body();
       }
-      return BeanUtils.isSimpleValueType(raw)
-          ? converted(message, value instanceof String ? value : message.text())
-          : json.get().decode(message);
+      return BeanUtils.isSimpleValueType(rawClass)
+          ? convertToTargetType(message, value instanceof String ? value : message.text())
+          : jsonCodec.get().decode(message);
     }
 
     /**
      * Converts a value as Spring converts the payload for a parameter, such as a text to a number.
      */
-    private Object converted(Received message, Object value) {
+    private Object convertToTargetType(Received message, Object value) {
       Object result;
       try {
-        result = DefaultConversionService.getSharedInstance().convert(value, raw);
+        result = DefaultConversionService.getSharedInstance().convert(value, rawClass);
       } catch (ConversionException quotesTheValue) {
         result = null;
       }
@@ -133,7 +133,7 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
         throw new Undecodable(
             message,
             "it was read as a %s, which is no %s. Check the deserializer or converter"
-                .formatted(value.getClass().getName(), raw.getName()));
+                .formatted(value.getClass().getName(), rawClass.getName()));
       }
       return result;
     }

@@ -13,81 +13,92 @@ final class RabbitRules {
   /** The largest prefetch that the transport accepts. */
   private static final int MAX_PREFETCH = 2_000;
 
-  private final BootProperties boot;
-  private final Translation to;
+  private final BootProperties bootProperties;
+  private final Translation translation;
 
   /** The prefix of the properties for the chosen kind of listener container. */
-  private final String container;
+  private final String containerPrefix;
 
-  RabbitRules(BootProperties boot, Translation to) {
-    this.boot = boot;
-    this.to = to;
-    this.container =
-        "listener." + BootProperties.relaxed(boot.text("listener.type").orElse("simple")) + ".";
+  RabbitRules(BootProperties bootProperties, Translation translation) {
+    this.bootProperties = bootProperties;
+    this.translation = translation;
+    this.containerPrefix =
+        "listener."
+            + BootProperties.normalizeName(
+                bootProperties.readText("listener.type").orElse("simple"))
+            + ".";
   }
 
   void apply() {
-    if (!container.matches("listener.(simple|direct).")) {
-      to.refuse(
-          boot.name("listener.type"),
+    if (!containerPrefix.matches("listener.(simple|direct).")) {
+      translation.addRefusal(
+          bootProperties.fullName("listener.type"),
           "Bowline reads classic and quorum queues, and no streams. Write simple, and give"
               + " listeners of streams their own container factory");
     }
-    boot.flag(container + "auto-startup").ifPresent(on -> to.set("listener.auto-startup", on));
+    bootProperties
+        .readFlag(containerPrefix + "auto-startup")
+        .ifPresent(on -> translation.setDefault("listener.auto-startup", on));
     for (String name : List.of("consumers-per-queue", "concurrency", "max-concurrency")) {
-      number(name).ifPresent(threads -> to.set("listener.concurrency", threads));
+      readInteger(name)
+          .ifPresent(threads -> translation.setDefault("listener.concurrency", threads));
     }
-    if (boot.flag(container + "consumer-batch-enabled").orElse(false)) {
-      to.refuse(
-          boot.name(container + "consumer-batch-enabled"),
+    if (bootProperties.readFlag(containerPrefix + "consumer-batch-enabled").orElse(false)) {
+      translation.addRefusal(
+          bootProperties.fullName(containerPrefix + "consumer-batch-enabled"),
           "remove it, and write @BowlineListener(batch = %d) on methods that take a List"
-              .formatted(number("batch-size").orElse(1)));
+              .formatted(readInteger("batch-size").orElse(1)));
     }
-    prefetch();
-    if (!boot.flag(container + "default-requeue-rejected").orElse(true)) {
-      to.set("listener.retry.attempts", 1);
+    translatePrefetch();
+    if (!bootProperties.readFlag(containerPrefix + "default-requeue-rejected").orElse(true)) {
+      translation.setDefault("listener.retry.attempts", 1);
     }
-    if (boot.flag(container + "retry.enabled").orElse(false)) {
-      retries();
+    if (bootProperties.readFlag(containerPrefix + "retry.enabled").orElse(false)) {
+      translateRetries();
     }
   }
 
   /** Spring's prefetch is for each thread, and Bowline's is for the whole queue. */
-  private void prefetch() {
+  private void translatePrefetch() {
     long threads =
-        number("max-concurrency")
-            .or(() -> number("concurrency"))
-            .or(() -> number("consumers-per-queue"))
+        readInteger("max-concurrency")
+            .or(() -> readInteger("concurrency"))
+            .or(() -> readInteger("consumers-per-queue"))
             .orElse(1);
-    number("prefetch")
+    readInteger("prefetch")
         .filter(each -> each > 0)
-        .ifPresent(each -> to.client.put("prefetch", "" + Math.min(MAX_PREFETCH, each * threads)));
+        .ifPresent(
+            each ->
+                translation.transportSettings.put(
+                    "prefetch", "" + Math.min(MAX_PREFETCH, each * threads)));
   }
 
-  private void retries() {
+  private void translateRetries() {
     int usual = SpringBootVersion.getVersion().startsWith("3.") ? 3 : 4;
-    to.set(
+    translation.setDefault(
         "listener.retry.attempts",
-        number("retry.max-retries")
+        readInteger("retry.max-retries")
             .map(retries -> Math.max(retries, retries + 1))
-            .or(() -> number("retry.max-attempts"))
+            .or(() -> readInteger("retry.max-attempts"))
             .orElse(usual));
-    Duration first = time("retry.initial-interval", Duration.ofSeconds(1));
-    Duration longest = time("retry.max-interval", Duration.ofSeconds(10));
-    boolean grows = boot.value(container + "retry.multiplier", Double.class).orElse(1.0) > 1;
-    if (!to.has("listener.retry.backoff")) {
+    Duration first = readDuration("retry.initial-interval", Duration.ofSeconds(1));
+    Duration longest = readDuration("retry.max-interval", Duration.ofSeconds(10));
+    boolean grows =
+        bootProperties.readValue(containerPrefix + "retry.multiplier", Double.class).orElse(1.0)
+            > 1;
+    if (!translation.isSetByApplication("listener.retry.backoff")) {
       first = Collections.min(List.of(first, longest));
-      to.set("listener.retry.backoff", first);
-      to.set("listener.retry.max-backoff", grows ? longest : first);
+      translation.setDefault("listener.retry.backoff", first);
+      translation.setDefault("listener.retry.max-backoff", grows ? longest : first);
     }
   }
 
-  private Optional<Integer> number(String name) {
-    return boot.value(container + name, Integer.class);
+  private Optional<Integer> readInteger(String name) {
+    return bootProperties.readValue(containerPrefix + name, Integer.class);
   }
 
-  private Duration time(String name, Duration usual) {
-    Duration time = boot.value(container + name, Duration.class).orElse(usual);
+  private Duration readDuration(String name, Duration usual) {
+    Duration time = bootProperties.readValue(containerPrefix + name, Duration.class).orElse(usual);
     return time.isZero() ? Duration.ofMillis(1) : time;
   }
 }

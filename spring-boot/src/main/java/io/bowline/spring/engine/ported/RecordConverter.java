@@ -15,11 +15,11 @@ import org.springframework.util.ReflectionUtils;
 /** Calls a RecordMessageConverter, whose signature differs among versions of Spring Kafka. */
 final class RecordConverter {
   private final Object converter;
-  private final Method toMessage;
+  private final Method toMessageMethod;
 
   RecordConverter(Object converter) {
     this.converter = converter;
-    this.toMessage =
+    this.toMessageMethod =
         Stream.of(converter.getClass().getMethods())
             .filter(
                 method ->
@@ -28,7 +28,7 @@ final class RecordConverter {
                         && method.getParameterTypes()[0] == ConsumerRecord.class)
             .findFirst()
             .orElseThrow();
-    ReflectionUtils.makeAccessible(toMessage);
+    ReflectionUtils.makeAccessible(toMessageMethod);
   }
 
   Object convert(Received message, Object value, Type type) {
@@ -41,7 +41,7 @@ final class RecordConverter {
         .forEach(header -> record.headers().add(header.name(), header.bytes().orElse(null)));
     try {
       Object converted =
-          ReflectionUtils.invokeMethod(toMessage, converter, record, null, null, type);
+          ReflectionUtils.invokeMethod(toMessageMethod, converter, record, null, null, type);
       return ((Message<?>) Objects.requireNonNull(converted)).getPayload();
     } catch (RuntimeException failure) {
       if (!failure.getClass().getSimpleName().equals("ConversionException")) {

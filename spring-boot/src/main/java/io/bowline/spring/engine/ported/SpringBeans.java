@@ -11,7 +11,7 @@ import org.springframework.util.ClassUtils;
 /** Finds beans of Spring Kafka and Spring AMQP, whose classes may be missing. */
 record SpringBeans(ConfigurableListableBeanFactory beans) {
   /** A class by its name below {@code org.springframework}. */
-  Optional<Class<?>> type(String name) {
+  Optional<Class<?>> findClass(String name) {
     String whole = "org.springframework." + name;
     ClassLoader classes = beans.getBeanClassLoader();
     return ClassUtils.isPresent(whole, classes)
@@ -20,19 +20,19 @@ record SpringBeans(ConfigurableListableBeanFactory beans) {
   }
 
   /** The only or primary bean of a type, which is the one that Boot would use. */
-  Optional<Object> unique(String type) {
-    return type(type).map(found -> beans.getBeanProvider(found).getIfUnique());
+  Optional<Object> findUniqueBean(String type) {
+    return findClass(type).map(found -> beans.getBeanProvider(found).getIfUnique());
   }
 
   /** The names of the beans of a type that the application declares, and not Spring. */
-  List<String> declared(String type) {
-    return type(type).stream()
+  List<String> applicationBeanNames(String type) {
+    return findClass(type).stream()
         .flatMap(found -> Stream.of(beans.getBeanNamesForType(found, true, false)))
-        .filter(name -> !isSprings(name))
+        .filter(name -> !isDeclaredBySpring(name))
         .toList();
   }
 
-  private boolean isSprings(String name) {
+  private boolean isDeclaredBySpring(String name) {
     return beans.containsBeanDefinition(name)
         && beans.getBeanDefinition(name) instanceof AnnotatedBeanDefinition definition
         && definition.getMetadata().getClassName().startsWith("org.springframework.");

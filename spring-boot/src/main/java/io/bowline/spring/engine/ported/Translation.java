@@ -38,15 +38,15 @@ public final class Translation {
   private final @Nullable SpringProject project;
   private final Map<String, Object> defaults = new TreeMap<>();
   private final List<String> refusals = new ArrayList<>();
-  private final Set<String> unused = new TreeSet<>();
+  private final Set<String> unusedProperties = new TreeSet<>();
 
-  final Map<String, String> client = new TreeMap<>();
+  final Map<String, String> transportSettings = new TreeMap<>();
 
   /** What Boot would give Kafka's producer, and so its serializer. May hold secrets. */
-  final Map<String, String> producer = new TreeMap<>();
+  final Map<String, String> producerSettings = new TreeMap<>();
 
   /** What Boot would give Kafka's consumer, and so its deserializer. May hold secrets. */
-  final Map<String, String> consumer = new TreeMap<>();
+  final Map<String, String> consumerSettings = new TreeMap<>();
 
   private Translation(Environment environment, @Nullable SpringProject project) {
     this.environment = environment;
@@ -63,15 +63,15 @@ public final class Translation {
     SpringProject project = SpringProject.of(environment, system).orElse(null);
     Translation all = new Translation(environment, project);
     if (project != null) {
-      all.read(project, system);
+      all.translateProperties(project, system);
     }
     return all;
   }
 
-  private void read(SpringProject from, String system) {
+  private void translateProperties(SpringProject from, String system) {
     BootProperties boot = from.properties(environment);
-    set("ported-from", from);
-    set("producer.order-per-lane", true);
+    setDefault("ported-from", from);
+    setDefault("producer.order-per-lane", true);
     if (from == SpringProject.KAFKA) {
       new KafkaRules(boot, this).apply(system);
     } else {
@@ -83,23 +83,24 @@ public final class Translation {
               + String.join("\n", refusals));
     }
     if (!from.isFor(system)) {
-      client.clear();
+      transportSettings.clear();
     }
-    unused.addAll(boot.unused());
-    unused.removeIf(name -> READ_ELSEWHERE.matcher(BootProperties.relaxed(name)).matches());
+    unusedProperties.addAll(boot.unusedNames());
+    unusedProperties.removeIf(
+        name -> READ_ELSEWHERE.matcher(BootProperties.normalizeName(name)).matches());
   }
 
   /** Sets the default of a property below {@code bowline}. */
-  void set(String name, Object value) {
+  void setDefault(String name, Object value) {
     defaults.put("bowline." + name, value);
   }
 
   /** Whether the application has set a property below {@code bowline}. */
-  boolean has(String name) {
-    return new BootProperties(environment, "bowline").text(name).isPresent();
+  boolean isSetByApplication(String name) {
+    return new BootProperties(environment, "bowline").readText(name).isPresent();
   }
 
-  void refuse(String property, String instead) {
+  void addRefusal(String property, String instead) {
     refusals.add("- " + property + ": " + instead);
   }
 
@@ -108,21 +109,21 @@ public final class Translation {
   }
 
   /** The names of Boot's properties that have no effect on Bowline. */
-  Set<String> unused() {
-    return unused;
+  Set<String> unusedProperties() {
+    return unusedProperties;
   }
 
   /** The format of keys, with Bowline's own properties above those of Boot. */
-  public KeyFormat keys(KeyProperties own) {
-    return new KeyFormat(own, producer, consumer);
+  public KeyFormat createKeyFormat(KeyProperties own) {
+    return new KeyFormat(own, producerSettings, consumerSettings);
   }
 
-  public Map<String, String> client() {
-    return Map.copyOf(client);
+  public Map<String, String> transportSettings() {
+    return Map.copyOf(transportSettings);
   }
 
   /** Bowline's properties with the translated defaults below them. */
-  public <T extends Record> T completed(String prefix, Class<T> type, T bound) {
+  public <T extends Record> T bindWithDefaults(String prefix, Class<T> type, T bound) {
     if (project == null) {
       return bound;
     }

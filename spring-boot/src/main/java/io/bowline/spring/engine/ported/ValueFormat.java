@@ -18,7 +18,7 @@ interface ValueFormat extends AutoCloseable {
    * Adds what receivers from before the port need to a message whose body the application's mapper
    * has written.
    */
-  default Message describe(Message json) {
+  default Message addLegacyMetadata(Message json) {
     return json;
   }
 

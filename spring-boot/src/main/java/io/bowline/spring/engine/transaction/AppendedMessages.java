@@ -33,11 +33,11 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
    * Several scheduled messages are verified at the commit, since one that is scheduled and then
    * cancelled proves nothing.
    */
-  private static final int MOST_VERIFIED = 4;
+  private static final int MAX_VERIFIED_SCHEDULED = 4;
 
   private final JdbcOutbox outbox;
   private final Connection connection;
-  private final Undoable<Appended> first = new Undoable<>();
+  private final Undoable<Appended> firstAppended = new Undoable<>();
   private final Undoable<SQLException> failure = new Undoable<>();
 
   /** By id, the due times of the first changed messages; empty for a cancelled one. */
@@ -47,7 +47,7 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
 
   /** A value that a rollback to a savepoint of Spring resets to what it was then. */
   private static final class Undoable<T> {
-    private final IdentityHashMap<Object, T> atSavepoints = new IdentityHashMap<>(0);
+    private final IdentityHashMap<Object, T> valuesAtSavepoints = new IdentityHashMap<>(0);
     private @Nullable T value;
 
     void setIfAbsent(T one) {
@@ -56,14 +56,14 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
       }
     }
 
-    void savepoint(Object savepoint) {
+    void onSavepoint(Object savepoint) {
       if (value != null) {
-        atSavepoints.put(savepoint, value);
+        valuesAtSavepoints.put(savepoint, value);
       }
     }
 
-    void rolledBackTo(Object savepoint) {
-      value = atSavepoints.get(savepoint);
+    void onRollbackTo(Object savepoint) {
+      value = valuesAtSavepoints.get(savepoint);
     }
   }
 
@@ -77,7 +77,8 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     return LateAppends.current()
         .map(
             late ->
-                late.byOutbox.computeIfAbsent(outbox, any -> findOrRegister(outbox, connection)))
+                late.appendedByOutbox.computeIfAbsent(
+                    outbox, any -> findOrRegister(outbox, connection)))
         .orElseGet(() -> findOrRegister(outbox, connection));
   }
 
@@ -92,21 +93,21 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     return appended;
   }
 
-  public void add(Message message, String id) {
-    first.setIfAbsent(new Appended(message, id));
+  public void recordAppend(Message message, String id) {
+    firstAppended.setIfAbsent(new Appended(message, id));
   }
 
-  public void scheduled(String id, Instant due) {
-    expect(id, Optional.of(Instant.ofEpochMilli(ScheduledSends.dueMillis(due))));
+  public void recordSchedule(String id, Instant due) {
+    expectDueTime(id, Optional.of(Instant.ofEpochMilli(ScheduledSends.dueMillis(due))));
   }
 
-  public void cancelled(String id) {
-    expect(id, Optional.empty());
+  public void recordCancellation(String id) {
+    expectDueTime(id, Optional.empty());
   }
 
-  private void expect(String id, Optional<Instant> due) {
+  private void expectDueTime(String id, Optional<Instant> due) {
     Map<String, Optional<Instant>> expected = new HashMap<>(expectedDueTimes());
-    if (expected.size() < MOST_VERIFIED || expected.containsKey(id)) {
+    if (expected.size() < MAX_VERIFIED_SCHEDULED || expected.containsKey(id)) {
       expected.put(id, due);
       dueTimes.value = expected;
     }
@@ -116,7 +117,7 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     return dueTimes.value == null ? Map.of() : dueTimes.value;
   }
 
-  public void failed(SQLException thrown) {
+  public void recordFailure(SQLException thrown) {
     failure.setIfAbsent(
         new SQLTransactionRollbackException(
             "An append or a change of a scheduled message failed, but the exception was caught, so"
@@ -132,33 +133,33 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
 
   /** Whether the transaction has changed the outbox. */
   boolean hasWritten() {
-    return first.value != null || dueTimes.value != null;
+    return firstAppended.value != null || dueTimes.value != null;
   }
 
   /** Committed rows prove nothing about the rest of the transaction, and a relay deletes them. */
   void forgetCommitted() {
-    first.value = null;
+    firstAppended.value = null;
     dueTimes.value = null;
   }
 
   void requireNoFailure() {
     if (failure.value != null) {
-      throw translated("Committing messages of outbox " + outbox.name(), failure.value);
+      throw translateException("Committing messages of outbox " + outbox.name(), failure.value);
     }
   }
 
   @Override
   public void savepoint(Object savepoint) {
-    first.savepoint(savepoint);
-    failure.savepoint(savepoint);
-    dueTimes.savepoint(savepoint);
+    firstAppended.onSavepoint(savepoint);
+    failure.onSavepoint(savepoint);
+    dueTimes.onSavepoint(savepoint);
   }
 
   @Override
   public void savepointRollback(Object savepoint) {
-    first.rolledBackTo(savepoint);
-    failure.rolledBackTo(savepoint);
-    dueTimes.rolledBackTo(savepoint);
+    firstAppended.onRollbackTo(savepoint);
+    failure.onRollbackTo(savepoint);
+    dueTimes.onRollbackTo(savepoint);
   }
 
   @Override
@@ -166,16 +167,16 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     requireNoFailure();
     try {
       if (!PlatformTransactions.isInInbox()) {
-        verify();
+        verifyWritesStillExist();
       }
     } catch (SQLException refused) {
-      throw translated("Committing messages of outbox " + outbox.name(), refused);
+      throw translateException("Committing messages of outbox " + outbox.name(), refused);
     }
   }
 
-  private void verify() throws SQLException {
-    if (first.value != null) {
-      outbox.verify(connection, first.value.message, first.value.id);
+  private void verifyWritesStillExist() throws SQLException {
+    if (firstAppended.value != null) {
+      outbox.verify(connection, firstAppended.value.message, firstAppended.value.id);
     }
     for (Map.Entry<String, Optional<Instant>> expected : expectedDueTimes().entrySet()) {
       if (!outbox.dueAt(connection, expected.getKey()).equals(expected.getValue())) {
@@ -194,7 +195,7 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     outbox.wake();
   }
 
-  public static DataAccessException translated(String task, SQLException failure) {
+  public static DataAccessException translateException(String task, SQLException failure) {
     DataAccessException known = TRANSLATOR.translate(task, null, failure);
     return known == null ? new UncategorizedSQLException(task, null, failure) : known;
   }

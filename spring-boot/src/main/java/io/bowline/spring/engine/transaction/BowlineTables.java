@@ -12,20 +12,21 @@ import org.slf4j.LoggerFactory;
 /** Creates Bowline's tables at the start, where that is wanted. */
 public final class BowlineTables {
   private static final Logger log = LoggerFactory.getLogger(BowlineTables.class);
-  private static final String IN_MEMORY = "jdbc:h2:mem:";
+  private static final String H2_IN_MEMORY_PREFIX = "jdbc:h2:mem:";
 
-  private final CreateTables when;
+  private final CreateTables creationMode;
   private final List<String> features;
 
-  public BowlineTables(CreateTables when, List<String> features) {
+  public BowlineTables(CreateTables creationMode, List<String> features) {
     this.features = features;
 
-    this.when = when;
+    this.creationMode = creationMode;
   }
 
   /** Creates the tables in this database, if the settings ask for that. */
   public void createIn(DataSource database) {
-    if (when == CreateTables.ALWAYS || (when == CreateTables.EMBEDDED && isInMemory(database))) {
+    if (creationMode == CreateTables.ALWAYS
+        || (creationMode == CreateTables.EMBEDDED && isInMemory(database))) {
       JdbcSchema all = JdbcSchema.of(database);
       (features.isEmpty() ? all : all.only(features.toArray(String[]::new))).create();
     }
@@ -37,7 +38,7 @@ public final class BowlineTables {
    */
   private static boolean isInMemory(DataSource database) {
     try {
-      return SpringConnections.address(database).startsWith(IN_MEMORY);
+      return SpringConnections.readJdbcUrl(database).startsWith(H2_IN_MEMORY_PREFIX);
     } catch (SQLException away) {
       log.debug("The database is away at the start", away);
       return false;

@@ -22,17 +22,17 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class Commits implements TransactionExecutionListener {
   private final Object manager;
   private final @Nullable JpaCommits jpa;
-  private final boolean immediate;
+  private final boolean immediateAppends;
   private final BooleanSupplier appendsExplicitly;
 
   /** What a write has thrown inside Hibernate's commit, which wraps it in types of its own. */
-  private final Map<TransactionExecution, RuntimeException> failures =
+  private final Map<TransactionExecution, RuntimeException> writeFailures =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  Commits(Object manager, boolean immediate, BooleanSupplier appendsExplicitly) {
+  Commits(Object manager, boolean immediateAppends, BooleanSupplier appendsExplicitly) {
     this.manager = manager;
     this.jpa = TransactionEnds.HAS_JPA ? JpaCommits.of(manager) : null;
-    this.immediate = immediate;
+    this.immediateAppends = immediateAppends;
     this.appendsExplicitly = appendsExplicitly;
   }
 
@@ -57,8 +57,8 @@ final class Commits implements TransactionExecutionListener {
   }
 
   /** Whether the application has turned the deferral of appends off. */
-  boolean isImmediate() {
-    return immediate;
+  boolean hasImmediateAppends() {
+    return immediateAppends;
   }
 
   /**
@@ -66,7 +66,7 @@ final class Commits implements TransactionExecutionListener {
    * costs a round trip; see {@link ExplicitAppends}.
    */
   boolean defersAppend(boolean published) {
-    return !immediate && (isJpa() || (published && !appendsExplicitly.getAsBoolean()));
+    return !immediateAppends && (isJpa() || (published && !appendsExplicitly.getAsBoolean()));
   }
 
   /** A JDBC manager finds a connection bound only if it is about to take over that of JPA. */
@@ -105,14 +105,14 @@ final class Commits implements TransactionExecutionListener {
     if (jpa != null && appends.hasDeferredMessages()) {
       jpa.flush((DefaultTransactionStatus) transaction);
     }
-    appends.write();
+    appends.writeDeferred();
   }
 
   private void writeOrRecordFailure(LateAppends appends) {
     try {
-      appends.write();
+      appends.writeDeferred();
     } catch (RuntimeException failure) {
-      failures.put(appends.transaction, failure);
+      writeFailures.put(appends.transaction, failure);
       throw failure;
     }
   }
@@ -131,7 +131,7 @@ final class Commits implements TransactionExecutionListener {
 
   /** The transaction has ended, so this only replaces the exception that its caller gets. */
   private void throwRecordedFailure(TransactionExecution transaction) {
-    RuntimeException failure = failures.remove(transaction);
+    RuntimeException failure = writeFailures.remove(transaction);
     if (failure != null) {
       throw failure;
     }

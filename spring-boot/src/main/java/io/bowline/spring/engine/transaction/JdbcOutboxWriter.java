@@ -18,10 +18,10 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   private final JdbcOutbox outbox;
   private final DataSource database;
   private final SpringConnections connections;
-  private final boolean immediate;
+  private final boolean immediateAppends;
 
   private interface Change<T> {
-    T make(Connection connection, AppendedMessages appended) throws SQLException;
+    T apply(Connection connection, AppendedMessages appended) throws SQLException;
   }
 
   public JdbcOutboxWriter(JdbcOutbox outbox, DataSource database) {
@@ -32,16 +32,16 @@ public final class JdbcOutboxWriter implements OutboxWriter {
    * Writes to this outbox.
    *
    * @param manager the application's; if it is that of JTA, it saves a probe of each connection
-   * @param immediate whether other code may commit the appends of a manager that is no bean
+   * @param immediateAppends whether other code may commit the appends of a manager that is no bean
    */
   public JdbcOutboxWriter(
       JdbcOutbox outbox,
       DataSource database,
       @Nullable PlatformTransactionManager manager,
-      boolean immediate) {
-    this.immediate = immediate;
+      boolean immediateAppends) {
+    this.immediateAppends = immediateAppends;
     this.outbox = outbox;
-    this.database = SpringConnections.target(database);
+    this.database = SpringConnections.unwrapProxy(database);
     this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
   }
 
@@ -69,13 +69,14 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   private List<String> append(List<Message> messages, boolean published) {
-    return change(
+    return changeInTransaction(
         "Appending to",
         (connection, appended) -> {
-          LateAppends.current().ifPresent(late -> late.defer(database, connection, published));
+          LateAppends.current()
+              .ifPresent(late -> late.deferIfApplicable(database, connection, published));
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
-            appended.add(messages.get(0), ids.get(0));
+            appended.recordAppend(messages.get(0), ids.get(0));
           }
           return ids;
         });
@@ -83,23 +84,23 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   @Override
   public String schedule(Message message, Instant due) {
-    return change(
+    return changeInTransaction(
         "Scheduling in",
         (connection, appended) -> {
           String id = outbox.schedule(connection, message, due);
-          appended.scheduled(id, due);
+          appended.recordSchedule(id, due);
           return id;
         });
   }
 
   @Override
   public boolean reschedule(String id, Instant due) {
-    return change(
+    return changeInTransaction(
         "Rescheduling in",
         (connection, appended) -> {
           boolean found = outbox.reschedule(connection, id, due);
           if (found) {
-            appended.scheduled(id, due);
+            appended.recordSchedule(id, due);
           }
           return found;
         });
@@ -107,12 +108,12 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   @Override
   public boolean cancel(String id) {
-    return change(
+    return changeInTransaction(
         "Cancelling in",
         (connection, appended) -> {
           boolean found = outbox.cancel(connection, id);
           if (found) {
-            appended.cancelled(id);
+            appended.recordCancellation(id);
           }
           return found;
         });
@@ -123,28 +124,29 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     Connection connection = connections.current();
     try {
       AppendedMessages.current(outbox, connection)
-          .failed(new SQLDataException("Its message was refused", cause));
+          .recordFailure(new SQLDataException("Its message was refused", cause));
     } finally {
       connections.release(connection);
     }
   }
 
-  private <T> T change(String operation, Change<T> change) {
+  private <T> T changeInTransaction(String operation, Change<T> change) {
     Optional<LateAppends> late = LateAppends.current();
     Optional<TakeoverGuard> guard =
-        TakeoverGuard.bind(database, late.map(LateAppends::isImmediate).orElse(immediate));
+        TakeoverGuard.bind(
+            database, late.map(LateAppends::hasImmediateAppends).orElse(immediateAppends));
     Connection connection = connections.current();
     AppendedMessages appended = AppendedMessages.current(outbox, connection);
     guard.ifPresent(bound -> bound.add(appended));
 
     try {
-      return change.make(connection, appended);
+      return change.apply(connection, appended);
     } catch (IllegalArgumentException invalid) {
-      appended.failed(new SQLDataException("Its arguments were refused", invalid));
+      appended.recordFailure(new SQLDataException("Its arguments were refused", invalid));
       throw invalid;
     } catch (SQLException failure) {
-      appended.failed(failure);
-      throw AppendedMessages.translated(operation + " outbox " + outbox.name(), failure);
+      appended.recordFailure(failure);
+      throw AppendedMessages.translateException(operation + " outbox " + outbox.name(), failure);
     } finally {
       connections.release(connection);
     }

@@ -32,7 +32,7 @@ final class JpaCommits {
     return manager.getDataSource();
   }
 
-  private EntityTransaction transaction() {
+  private EntityTransaction currentTransaction() {
     Object holder = TransactionSynchronizationManager.getResource(manager.getResourceFactory());
     return ((EntityManagerHolder) Objects.requireNonNull(holder))
         .getEntityManager()
@@ -40,12 +40,12 @@ final class JpaCommits {
   }
 
   boolean isHibernate() {
-    return JpaSessions.HAS_HIBERNATE && transaction() instanceof Transaction;
+    return JpaSessions.HAS_HIBERNATE && currentTransaction() instanceof Transaction;
   }
 
   /** Runs a step in Hibernate's commit, after its flush and its increments of versions. */
   void runAfterLastWrite(Runnable step) {
-    new LastStep(step).register(transaction());
+    new LastStep(step).register(currentTransaction());
   }
 
   /**
@@ -90,7 +90,7 @@ final class JpaCommits {
       throw translated;
     } catch (RuntimeException failure) {
       // Spring does not roll back after an exception of this type.
-      transaction().rollback();
+      currentTransaction().rollback();
       throw new TransactionSystemException(
           "Could not commit JPA transaction",
           new RollbackException("Error while committing the transaction", failure));

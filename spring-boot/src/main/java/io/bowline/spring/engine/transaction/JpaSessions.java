@@ -23,7 +23,7 @@ final class JpaSessions {
 
   /** Detaches the entities of the current transaction, which must have been flushed. */
   static void clear() {
-    forEach(
+    forEachEntityManager(
         entities -> {
           if (HAS_HIBERNATE) {
             Hibernate.enforceOptimisticLocks(entities);
@@ -37,14 +37,14 @@ final class JpaSessions {
    * written and another has read, also after a rollback. Changes still invalidate its entries.
    */
   static void bypassCache() {
-    forEach(
+    forEachEntityManager(
         entities -> {
           entities.setProperty("jakarta.persistence.cache.storeMode", CacheStoreMode.BYPASS);
           entities.setProperty("jakarta.persistence.cache.retrieveMode", CacheRetrieveMode.BYPASS);
         });
   }
 
-  private static void forEach(Consumer<EntityManager> step) {
+  private static void forEachEntityManager(Consumer<EntityManager> step) {
     for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
       if (resource instanceof EntityManagerHolder holder) {
         step.accept(holder.getEntityManager());

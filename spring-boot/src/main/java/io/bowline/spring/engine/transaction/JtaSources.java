@@ -14,11 +14,12 @@ public final class JtaSources {
   private JtaSources() {}
 
   /** With JTA, a data source that suspends the caller's transaction; otherwise the given one. */
-  public static DataSource outside(PlatformTransactionManager manager, DataSource database) {
+  public static DataSource outsideTransactions(
+      PlatformTransactionManager manager, DataSource database) {
     if (manager instanceof JtaTransactionManager jta) {
       TransactionManager behind = jta.getTransactionManager();
       if (behind != null) {
-        return JakartaTransactions.of(behind, SpringConnections.target(database)).outside();
+        return JakartaTransactions.of(behind, SpringConnections.unwrapProxy(database)).outside();
       }
     }
     return database;

@@ -29,23 +29,23 @@ final class LateAppends implements TransactionSynchronization {
    * The appends of each outbox are kept here, since Spring copies and sorts all of its callbacks
    * for each search.
    */
-  final Map<JdbcOutbox, AppendedMessages> byOutbox = new HashMap<>();
+  final Map<JdbcOutbox, AppendedMessages> appendedByOutbox = new HashMap<>();
 
   private final Commits commits;
   private final @Nullable DataSource database;
-  private final @Nullable ConnectionHandle handle;
-  private final @Nullable LateAppends outer = innermost();
-  private @Nullable DeferredAppends appends;
+  private final @Nullable ConnectionHandle connectionHandle;
+  private final @Nullable LateAppends enclosing = findInnermostOpen();
+  private @Nullable DeferredAppends deferredAppends;
 
   private Runnable lastCheck = () -> {};
   private boolean suspended;
-  private boolean written;
+  private boolean deferredWritten;
 
   private LateAppends(TransactionExecution transaction, Commits commits) {
     this.transaction = transaction;
     this.commits = commits;
     this.database = commits.database();
-    this.handle = boundHandle(database);
+    this.connectionHandle = boundHandle(database);
   }
 
   /** Gives a transaction that has just begun its appends. */
@@ -54,19 +54,19 @@ final class LateAppends implements TransactionSynchronization {
     TransactionSynchronizationManager.registerSynchronization(appends);
     INNERMOST.set(appends);
     if (commits.isJpa() && appends.database != null) {
-      TakeoverGuard.bind(appends.database, commits.isImmediate());
+      TakeoverGuard.bind(appends.database, commits.hasImmediateAppends());
     }
   }
 
   /** The appends of the current transaction; empty unless its manager is a bean. */
   static Optional<LateAppends> current() {
-    return Optional.ofNullable(innermost()).filter(appends -> !appends.suspended);
+    return Optional.ofNullable(findInnermostOpen()).filter(appends -> !appends.suspended);
   }
 
-  private static @Nullable LateAppends innermost() {
+  private static @Nullable LateAppends findInnermostOpen() {
     LateAppends found = INNERMOST.get();
     while (found != null && found.transaction.isCompleted()) {
-      found = found.outer;
+      found = found.enclosing;
     }
     return found;
   }
@@ -74,9 +74,9 @@ final class LateAppends implements TransactionSynchronization {
   /** Whether a transaction of something else has begun inside the open one of this database. */
   static boolean isInsideOtherTransaction(DataSource database) {
     ConnectionHandle bound = boundHandle(database);
-    for (LateAppends one = innermost(); one != null && bound != null; one = one.outer) {
-      if (bound.equals(one.handle)) {
-        return one.suspended && !SpringConnections.isTakenOver(database);
+    for (LateAppends one = findInnermostOpen(); one != null && bound != null; one = one.enclosing) {
+      if (bound.equals(one.connectionHandle)) {
+        return one.suspended && !SpringConnections.isTakenOverFromJpa(database);
       }
     }
     return false;
@@ -90,20 +90,23 @@ final class LateAppends implements TransactionSynchronization {
         : null;
   }
 
-  boolean isImmediate() {
-    return commits.isImmediate();
+  boolean hasImmediateAppends() {
+    return commits.hasImmediateAppends();
   }
 
   /** Defers this and all later appends, if the transaction is of their database. */
-  void defer(DataSource of, Connection connection, boolean published) {
-    if (appends == null && !written && of.equals(database) && commits.defersAppend(published)) {
-      appends = new DeferredAppends(connection);
-      appends.bind();
+  void deferIfApplicable(DataSource outboxDatabase, Connection connection, boolean published) {
+    if (deferredAppends == null
+        && !deferredWritten
+        && outboxDatabase.equals(database)
+        && commits.defersAppend(published)) {
+      deferredAppends = new DeferredAppends(connection);
+      deferredAppends.bindToThread();
     }
   }
 
   boolean hasDeferredMessages() {
-    return appends != null && !appends.isEmpty();
+    return deferredAppends != null && !deferredAppends.isEmpty();
   }
 
   /** Has a check run after Hibernate's last write and the appends; false without Hibernate. */
@@ -116,19 +119,20 @@ final class LateAppends implements TransactionSynchronization {
   }
 
   /** Writes the deferred appends. Later appends of the transaction are written at once. */
-  void write() {
-    DeferredAppends last = appends;
-    unbind();
-    written = true;
+  void writeDeferred() {
+    DeferredAppends last = deferredAppends;
+    unbindDeferred();
+    deferredWritten = true;
     // A callback may have caught a failure.
-    byOutbox.values().forEach(AppendedMessages::requireNoFailure);
+    appendedByOutbox.values().forEach(AppendedMessages::requireNoFailure);
 
     try {
       if (last != null) {
-        last.writeLast();
+        last.writeBeforeCommit();
       }
     } catch (SQLException failure) {
-      throw AppendedMessages.translated("Writing the appended messages before the commit", failure);
+      throw AppendedMessages.translateException(
+          "Writing the appended messages before the commit", failure);
     }
     lastCheck.run();
   }
@@ -136,16 +140,16 @@ final class LateAppends implements TransactionSynchronization {
   @Override
   public void suspend() {
     suspended = true;
-    if (appends != null) {
-      appends.suspend();
+    if (deferredAppends != null) {
+      deferredAppends.suspend();
     }
   }
 
   @Override
   public void resume() {
     suspended = false;
-    if (appends != null) {
-      appends.resume();
+    if (deferredAppends != null) {
+      deferredAppends.resume();
     }
   }
 
@@ -157,14 +161,14 @@ final class LateAppends implements TransactionSynchronization {
   @Override
   public void afterCompletion(int status) {
 
-    unbind();
-    INNERMOST.set(outer);
+    unbindDeferred();
+    INNERMOST.set(enclosing);
   }
 
-  private void unbind() {
-    if (appends != null) {
-      appends.unbind();
-      appends = null;
+  private void unbindDeferred() {
+    if (deferredAppends != null) {
+      deferredAppends.unbindFromThread();
+      deferredAppends = null;
     }
   }
 }

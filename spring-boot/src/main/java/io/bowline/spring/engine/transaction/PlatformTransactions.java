@@ -27,13 +27,13 @@ public final class PlatformTransactions implements ManagedTransactions {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.spring.SpringTransactions");
 
   /** How long the start waits for a trial transaction: 5 s. */
-  private static final Duration TRIED_WITHIN = Duration.ofSeconds(5);
+  private static final Duration TRIAL_TIMEOUT = Duration.ofSeconds(5);
 
   private final PlatformTransactionManager manager;
   private final DataSource database;
   private final SpringConnections connections;
   private final TransactionDefinition definition;
-  private final TransactionStart start;
+  private final TransactionStart transactionStart;
   private final Work connectionCheck;
   private final OncePerMinute warnings = new OncePerMinute();
 
@@ -44,14 +44,14 @@ public final class PlatformTransactions implements ManagedTransactions {
       Work connectionCheck) {
     this.connectionCheck = connectionCheck;
     this.manager = manager;
-    this.database = SpringConnections.target(database);
+    this.database = SpringConnections.unwrapProxy(database);
     this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
     DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
     if (isJta()) {
       how.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
     }
     this.definition = how;
-    this.start = new TransactionStart(this.database, how);
+    this.transactionStart = new TransactionStart(this.database, how);
   }
 
   /**
@@ -69,7 +69,7 @@ public final class PlatformTransactions implements ManagedTransactions {
   }
 
   /** The current transaction, or a new one if there is none, for an outbox. */
-  public static PlatformTransactions joining(
+  public static PlatformTransactions ofOutbox(
       PlatformTransactionManager manager, DataSource database) {
     return new PlatformTransactions(
         manager, database, new DefaultTransactionDefinition(), connection -> {});
@@ -79,14 +79,15 @@ public final class PlatformTransactions implements ManagedTransactions {
    * Transactions with this isolation level, and this timeout in seconds. Each passes its connection
    * to the check before any work.
    */
-  public PlatformTransactions with(int isolation, int timeout, Work connectionCheck) {
+  public PlatformTransactions withIsolationAndTimeout(
+      int isolation, int timeoutSeconds, Work connectionCheck) {
     DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
     how.setIsolationLevel(isolation);
-    how.setTimeout(timeout);
+    how.setTimeout(timeoutSeconds);
     return new PlatformTransactions(manager, database, how, connectionCheck);
   }
 
-  public boolean areOf(TransactionManager other) {
+  public boolean isManagedBy(TransactionManager other) {
     return manager.equals(other);
   }
 
@@ -104,7 +105,7 @@ public final class PlatformTransactions implements ManagedTransactions {
         && database.equals(local.getResourceFactory())) {
       return false;
     }
-    return Threads.checkWithin("bowline-transaction-check", TRIED_WITHIN, this::tryTransaction)
+    return Threads.checkWithin("bowline-transaction-check", TRIAL_TIMEOUT, this::tryTransaction)
         .isPresent();
   }
 
@@ -126,11 +127,11 @@ public final class PlatformTransactions implements ManagedTransactions {
   }
 
   /** The product name of the database; empty if it does not answer now. */
-  public Optional<String> findProduct() {
+  public Optional<String> findDatabaseProduct() {
     return Threads.checkWithin(
         "bowline-database-check",
-        TRIED_WITHIN,
-        () -> Optional.of(SpringConnections.product(database)));
+        TRIAL_TIMEOUT,
+        () -> Optional.of(SpringConnections.readProductName(database)));
   }
 
   @Override
@@ -140,11 +141,11 @@ public final class PlatformTransactions implements ManagedTransactions {
 
   @Override
   public void run(Duration silence, Work work) throws Exception {
-    TransactionStatus status = start.begin(manager);
+    TransactionStatus status = transactionStart.begin(manager);
     try {
       if (!status.isNewTransaction() && TransactionEnds.hasEnded()) {
         throw new IllegalStateException(
-            "The work of an outbox was not run, since " + TransactionEnds.ADVICE);
+            "The work of an outbox was not run, since " + TransactionEnds.ALREADY_ENDED_MESSAGE);
       }
       Connection connection = connections.current();
       try {
@@ -153,7 +154,7 @@ public final class PlatformTransactions implements ManagedTransactions {
           TransactionSynchronizationManager.registerSynchronization(
               new InboxTransaction(status, connection, Math.toIntExact(silence.toMillis())));
         }
-        start.run(connection, work);
+        transactionStart.run(connection, work);
       } finally {
         connections.release(connection);
       }
@@ -181,15 +182,15 @@ public final class PlatformTransactions implements ManagedTransactions {
 
   /** Whether the current transaction is that of an inbox, which is checked before its commit. */
   public static boolean isInInbox() {
-    return inbox().isPresent();
+    return currentInboxTransaction().isPresent();
   }
 
   /** The current transaction, which must be that of an inbox. */
   static TransactionStatus statusOfInbox() {
-    return inbox().orElseThrow().status;
+    return currentInboxTransaction().orElseThrow().status;
   }
 
-  private static Optional<InboxTransaction> inbox() {
+  private static Optional<InboxTransaction> currentInboxTransaction() {
     return TransactionSynchronizationManager.getSynchronizations().stream()
         .filter(InboxTransaction.class::isInstance)
         .map(InboxTransaction.class::cast)
@@ -217,8 +218,8 @@ public final class PlatformTransactions implements ManagedTransactions {
         new TransactionSynchronization() {
           @Override
           public void beforeCommit(boolean readOnly) {
-            inbox().ifPresent(current -> current.status.flush());
-            LateAppends.current().ifPresent(LateAppends::write);
+            currentInboxTransaction().ifPresent(current -> current.status.flush());
+            LateAppends.current().ifPresent(LateAppends::writeDeferred);
             unchecked.run();
           }
         });
@@ -264,20 +265,20 @@ public final class PlatformTransactions implements ManagedTransactions {
    * before those, and by some modes of Hibernate with them, so this runs earlier too.
    */
   private abstract class LastUse implements TransactionSynchronization {
-    private final boolean early = isJta() || start.isLevelRefused();
+    private final boolean runsBeforeCompletion = isJta() || transactionStart.isLevelRefused();
 
     abstract void run();
 
     @Override
     public void beforeCompletion() {
-      if (early) {
+      if (runsBeforeCompletion) {
         run();
       }
     }
 
     @Override
     public void afterCompletion(int status) {
-      if (!early) {
+      if (!runsBeforeCompletion) {
         run();
       }
     }
@@ -292,19 +293,19 @@ public final class PlatformTransactions implements ManagedTransactions {
 
     private final TransactionStatus status;
     private final Connection connection;
-    private final int usual;
+    private final int previousTimeoutMillis;
 
     InboxTransaction(TransactionStatus status, Connection connection, int silenceMillis) {
       this.status = status;
       this.connection = connection;
-      this.usual = limit(silenceMillis);
+      this.previousTimeoutMillis = swapNetworkTimeout(silenceMillis);
     }
 
     /**
      * Sets the connection's network timeout, and returns the previous one. Not all drivers and
      * pools support that.
      */
-    private int limit(int millis) {
+    private int swapNetworkTimeout(int millis) {
       try {
         int before = connection.getNetworkTimeout();
         connection.setNetworkTimeout(Runnable::run, millis);
@@ -335,8 +336,8 @@ public final class PlatformTransactions implements ManagedTransactions {
     @Override
     void run() {
       try {
-        if (usual != NOT_SET && !connection.isClosed()) {
-          connection.setNetworkTimeout(Runnable::run, usual);
+        if (previousTimeoutMillis != NOT_SET && !connection.isClosed()) {
+          connection.setNetworkTimeout(Runnable::run, previousTimeoutMillis);
         }
       } catch (SQLException | RuntimeException failure) {
         log.debug("A connection could not be given back as it was", failure);

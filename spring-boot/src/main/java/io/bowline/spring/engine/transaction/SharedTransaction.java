@@ -30,23 +30,24 @@ public final class SharedTransaction {
   private static final Logger log = LoggerFactory.getLogger(SharedTransaction.class);
 
   /** The classes of the callbacks of transactional event listeners are not public. */
-  private static final String EVENTS = TransactionalApplicationListener.class.getPackageName();
+  private static final String EVENT_CALLBACK_PACKAGE =
+      TransactionalApplicationListener.class.getPackageName();
 
   /**
    * The shared transaction of this thread; null unless the thread is handling more than one
    * message.
    */
-  private static final ThreadLocal<@Nullable SharedTransaction> SHARED = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable SharedTransaction> CURRENT = new ThreadLocal<>();
 
   private final TransactionStatus status = PlatformTransactions.statusOfInbox();
   private final MessageScope scope = MessageScope.current();
 
   /** The callbacks that the current message has not registered. */
-  private final Set<TransactionSynchronization> earlier =
+  private final Set<TransactionSynchronization> earlierCallbacks =
       Collections.newSetFromMap(new IdentityHashMap<>());
 
   private SharedTransaction() {
-    earlier.addAll(TransactionSynchronizationManager.getSynchronizations());
+    earlierCallbacks.addAll(TransactionSynchronizationManager.getSynchronizations());
   }
 
   /** Calls the listener for each message, in the current transaction of an inbox. */
@@ -54,21 +55,21 @@ public final class SharedTransaction {
       throws Exception {
     SharedTransaction transaction = new SharedTransaction();
     if (messages.size() == 1) {
-      transaction.handle(messages.get(0), listener);
+      transaction.handleInScope(messages.get(0), listener);
       return;
     }
     CommitBlock commits = CommitBlock.begin(connection);
-    SHARED.set(transaction);
+    CURRENT.set(transaction);
     try {
       for (Received message : messages) {
         if (TransactionEnds.HAS_JPA) {
           JpaSessions.bypassCache(); // each time, since JTA opens a session at its first use
         }
-        transaction.handle(message, listener);
-        commits.verify();
+        transaction.handleInScope(message, listener);
+        commits.verifyStillBlocking();
       }
     } finally {
-      SHARED.remove();
+      CURRENT.remove();
     }
     commits.release();
   }
@@ -78,7 +79,7 @@ public final class SharedTransaction {
    * then get a transaction each, also if the listener catches the exception.
    */
   static void refuseEarlyCommit() {
-    SharedTransaction shared = SHARED.get();
+    SharedTransaction shared = CURRENT.get();
     if (shared != null) {
       shared.status.setRollbackOnly();
       throw new IllegalStateException(
@@ -87,19 +88,19 @@ public final class SharedTransaction {
     }
   }
 
-  private void handle(Received message, Handler listener) throws Exception {
+  private void handleInScope(Received message, Handler listener) throws Exception {
     scope.run(
         message,
         () -> {
           listener.handle(message);
-          finish(message);
+          finishMessage(message);
         });
   }
 
-  private void finish(Received message) {
+  private void finishMessage(Received message) {
     requireCommittable(message);
     for (TransactionSynchronization one : TransactionSynchronizationManager.getSynchronizations()) {
-      if (isOfEvent(one) && !earlier.contains(one)) {
+      if (isEventCallback(one) && !earlierCallbacks.contains(one)) {
         one.beforeCommit(false);
       }
     }
@@ -119,28 +120,28 @@ public final class SharedTransaction {
     }
   }
 
-  private static boolean isOfEvent(TransactionSynchronization callback) {
-    return callback.getClass().getPackageName().equals(EVENTS);
+  private static boolean isEventCallback(TransactionSynchronization callback) {
+    return callback.getClass().getPackageName().equals(EVENT_CALLBACK_PACKAGE);
   }
 
   /** Spring can replace a callback only by replacing all. The outbox has one for all messages. */
   private void bindCallbacksTo(Received message) {
     List<TransactionSynchronization> all =
         new ArrayList<>(TransactionSynchronizationManager.getSynchronizations());
-    if (earlier.containsAll(all)) {
+    if (earlierCallbacks.containsAll(all)) {
       return;
     }
-    if (SHARED.get() != null && all.stream().anyMatch(TransactionalCaches::includes)) {
+    if (CURRENT.get() != null && all.stream().anyMatch(TransactionalCaches::isProxyOrCallback)) {
       throw new IllegalStateException( // the start missed this cache's manager
           "A listener with messages-per-transaction has changed a transaction-aware cache, from"
               + " which later messages would read old values. Remove the property");
     }
     all.replaceAll(
         one ->
-            earlier.contains(one) || one instanceof AppendedMessages
+            earlierCallbacks.contains(one) || one instanceof AppendedMessages
                 ? one
                 : new MessageCallback(message, one));
-    earlier.addAll(all);
+    earlierCallbacks.addAll(all);
     TransactionSynchronizationManager.clearSynchronization();
     TransactionSynchronizationManager.initSynchronization();
     all.forEach(TransactionSynchronizationManager::registerSynchronization);
@@ -192,7 +193,7 @@ public final class SharedTransaction {
      */
     @Override
     public void beforeCommit(boolean readOnly) {
-      if (!isOfEvent(callback)) {
+      if (!isEventCallback(callback)) {
         runInScope(() -> callback.beforeCommit(readOnly));
       }
     }

@@ -58,11 +58,11 @@ public final class SpringConnections {
    */
   public SpringConnections(DataSource database, BooleanSupplier inJta) {
     this.inJta = inJta;
-    this.database = target(database);
+    this.database = unwrapProxy(database);
   }
 
   /** The data source that Spring's transactions know: the one behind its proxy. */
-  public static DataSource target(DataSource source) {
+  public static DataSource unwrapProxy(DataSource source) {
     DataSource found = source;
     while (found instanceof TransactionAwareDataSourceProxy proxy
         && proxy.getTargetDataSource() != null) {
@@ -77,21 +77,21 @@ public final class SpringConnections {
    * @throws IllegalStateException if the current transaction is not one of this database
    */
   public Connection current() {
-    if (isLocal(TransactionSynchronizationManager.getResource(database))) {
+    if (isLocalTransactionConnection(TransactionSynchronizationManager.getResource(database))) {
       return DataSourceUtils.getConnection(database);
     }
     // Spring binds nothing for JTA, so only the connection can show that it is enlisted.
     if (TransactionSynchronizationManager.getResourceMap().values().stream()
-        .noneMatch(SpringConnections::isLocal)) {
+        .noneMatch(SpringConnections::isLocalTransactionConnection)) {
       Connection connection = DataSourceUtils.getConnection(database);
       try {
         // That the pool has enlisted before says nothing in the transaction of another manager.
-        if ((inJta.getAsBoolean() ? enlistment : new Enlistment()).includes(connection)) {
+        if ((inJta.getAsBoolean() ? enlistment : new Enlistment()).isEnlisted(connection)) {
           return connection;
         }
       } catch (SQLException failure) {
         release(connection);
-        throw AppendedMessages.translated("Joining the current transaction", failure);
+        throw AppendedMessages.translateException("Joining the current transaction", failure);
       }
       release(connection);
     }
@@ -103,44 +103,44 @@ public final class SpringConnections {
   }
 
   /** Whether this resource of the thread is the connection of a transaction of JDBC or JPA. */
-  private static boolean isLocal(@Nullable Object resource) {
-    return resource instanceof ConnectionHolder holder && !isBeside(holder);
+  private static boolean isLocalTransactionConnection(@Nullable Object resource) {
+    return resource instanceof ConnectionHolder holder && !isHeldForOtherDatabase(holder);
   }
 
   /** Whether Spring took this connection for a transaction of another database. */
-  private static boolean isBeside(ConnectionHolder holder) {
-    return !isOfJpa(holder)
+  private static boolean isHeldForOtherDatabase(ConnectionHolder holder) {
+    return !isJpaHolder(holder)
         && IS_TRANSACTION_ACTIVE != null
         && Boolean.FALSE.equals(ReflectionUtils.invokeMethod(IS_TRANSACTION_ACTIVE, holder));
   }
 
   /** Whether a JDBC manager has begun a transaction on the connection of one of JPA. */
-  static boolean isTakenOver(DataSource database) {
+  static boolean isTakenOverFromJpa(DataSource database) {
     return TransactionSynchronizationManager.getResource(database)
             instanceof ConnectionHolder holder
-        && isOfJpa(holder)
+        && isJpaHolder(holder)
         && holder.isSynchronizedWithTransaction();
   }
 
-  static boolean isOfJpa(ConnectionHolder holder) {
+  static boolean isJpaHolder(ConnectionHolder holder) {
     return !(holder.getConnectionHandle() instanceof SimpleConnectionHandle);
   }
 
   /** The JDBC address of a database, read from a connection that is left as it was. */
-  public static String address(DataSource database) throws SQLException {
-    return ask(database, metaData -> String.valueOf(metaData.getURL()));
+  public static String readJdbcUrl(DataSource database) throws SQLException {
+    return readMetadata(database, metaData -> String.valueOf(metaData.getURL()));
   }
 
-  static String product(DataSource database) throws SQLException {
-    return ask(database, DatabaseMetaData::getDatabaseProductName);
+  static String readProductName(DataSource database) throws SQLException {
+    return readMetadata(database, DatabaseMetaData::getDatabaseProductName);
   }
 
   /** The address of a database that has just answered. */
   public static DatabaseAddress identifyDatabase(DataSource database) throws SQLException {
-    return ask(
+    return readMetadata(
         database,
         metaData -> {
-          if (!metaData.getConnection().isValid(Transactions.QUERY_SECONDS)) {
+          if (!metaData.getConnection().isValid(Transactions.STATEMENT_TIMEOUT_SECONDS)) {
             throw new SQLException("its connection does not answer");
           }
           return DatabaseAddress.of(metaData.getConnection());
@@ -148,19 +148,19 @@ public final class SpringConnections {
   }
 
   private interface Question<T> {
-    T to(DatabaseMetaData metaData) throws SQLException;
+    T readFrom(DatabaseMetaData metaData) throws SQLException;
   }
 
   /**
    * Reads from the unwrapped connection. A pool that saw the call would roll back, which undoes
    * settings that it has not committed.
    */
-  private static <T> T ask(DataSource database, Question<T> question) throws SQLException {
+  private static <T> T readMetadata(DataSource database, Question<T> question) throws SQLException {
     try (Connection pooled = database.getConnection()) {
       Connection target = DataSourceUtils.getTargetConnection(pooled);
       Connection own =
           target.isWrapperFor(Connection.class) ? target.unwrap(Connection.class) : target;
-      return question.to(own.getMetaData());
+      return question.readFrom(own.getMetaData());
     }
   }
 }

@@ -22,29 +22,29 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * the holder sees that for a manager that is no bean. For the thread of the transaction.
  */
 final class TakeoverGuard extends ConnectionHolder implements TransactionSynchronization {
-  private static final String REFUSED =
+  private static final String TAKEOVER_REFUSED_MESSAGE =
       "A JDBC transaction manager, such as that of ShedLock or Spring Batch, began a transaction"
           + " inside a JPA transaction that has appended to the outbox. It would commit the same"
           + " connection, and so separate changes from their messages. Nothing is stored. Give that"
           + " code the JpaTransactionManager, "
-          + DeferredAppends.OR_IMMEDIATE;
+          + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
 
-  private static final String ROLLED_BACK =
+  private static final String ROLLBACK_AFTER_APPEND_MESSAGE =
       "A JDBC transaction manager rolled back the connection of this JPA transaction, and with it"
           + " the appended messages, so the changes are not stored either. Give that code the"
           + " JpaTransactionManager";
 
-  private static final String UNDONE =
+  private static final String ROLLBACK_BEFORE_APPEND_MESSAGE =
       "A JDBC transaction manager rolled back the connection of this JPA transaction before an"
           + " append, so the message might be sent without the changes that were written by then."
           + " Give that code the JpaTransactionManager, "
-          + DeferredAppends.OR_IMMEDIATE;
+          + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
 
-  private final Set<AppendedMessages> appended = new HashSet<>();
-  private final ConnectionHolder ofJpa;
-  private final boolean allowed;
+  private final Set<AppendedMessages> guardedAppends = new HashSet<>();
+  private final ConnectionHolder jpaHolder;
+  private final boolean takeoverAllowed;
 
-  private boolean undone;
+  private boolean rolledBackByJdbc;
 
   /** Runs first after the transaction, since later callbacks may use any manager. */
   private record Release(TakeoverGuard guard, AppendedMessages messages)
@@ -56,20 +56,20 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
     @Override
     public void afterCommit() {
-      guard.appended.remove(messages);
+      guard.guardedAppends.remove(messages);
     }
 
     @Override
     public void afterCompletion(int status) {
-      guard.appended.remove(messages);
+      guard.guardedAppends.remove(messages);
     }
   }
 
-  private TakeoverGuard(ConnectionHolder ofJpa, boolean allowed) {
-    super(Objects.requireNonNull(ofJpa.getConnectionHandle()));
-    this.ofJpa = ofJpa;
-    this.allowed = allowed;
-    Date deadline = ofJpa.getDeadline();
+  private TakeoverGuard(ConnectionHolder jpaHolder, boolean takeoverAllowed) {
+    super(Objects.requireNonNull(jpaHolder.getConnectionHandle()));
+    this.jpaHolder = jpaHolder;
+    this.takeoverAllowed = takeoverAllowed;
+    Date deadline = jpaHolder.getDeadline();
     if (deadline != null) {
       setTimeoutInMillis(deadline.toInstant().toEpochMilli() - System.currentTimeMillis());
     }
@@ -79,20 +79,20 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
    * Replaces JPA's holder, unless that is done. JPA's manager unbinds it as it would its own. Empty
    * unless the current transaction of the database is one of JPA or Hibernate.
    *
-   * @param allowed whether another manager may commit the appends
+   * @param takeoverAllowed whether another manager may commit the appends
    */
-  static Optional<TakeoverGuard> bind(DataSource database, boolean allowed) {
+  static Optional<TakeoverGuard> bind(DataSource database, boolean takeoverAllowed) {
     if (!(TransactionSynchronizationManager.getResource(database)
             instanceof ConnectionHolder holder)
         || holder.getConnectionHandle() == null
-        || !SpringConnections.isOfJpa(holder)
-        || SpringConnections.isTakenOver(database)) {
+        || !SpringConnections.isJpaHolder(holder)
+        || SpringConnections.isTakenOverFromJpa(database)) {
       return Optional.empty();
     }
     if (holder instanceof TakeoverGuard bound) {
       return Optional.of(bound);
     }
-    TakeoverGuard guard = new TakeoverGuard(holder, allowed);
+    TakeoverGuard guard = new TakeoverGuard(holder, takeoverAllowed);
     TransactionSynchronizationManager.unbindResource(database);
     TransactionSynchronizationManager.bindResource(database, guard);
     return Optional.of(guard);
@@ -100,10 +100,10 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   /** Guards these appends until the current transaction ends. */
   void add(AppendedMessages messages) {
-    if (undone && !allowed) {
-      messages.preventCommit(UNDONE);
+    if (rolledBackByJdbc && !takeoverAllowed) {
+      messages.preventCommit(ROLLBACK_BEFORE_APPEND_MESSAGE);
     }
-    if (appended.add(messages)) {
+    if (guardedAppends.add(messages)) {
       TransactionSynchronizationManager.registerSynchronization(new Release(this, messages));
     }
   }
@@ -111,28 +111,30 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
   /** JPA's manager marks its own holder, and a JDBC manager must not commit after that. */
   @Override
   public boolean isRollbackOnly() {
-    return super.isRollbackOnly() || ofJpa.isRollbackOnly();
+    return super.isRollbackOnly() || jpaHolder.isRollbackOnly();
   }
 
   /** A JDBC manager calls this when it has ended. */
   @Override
   public void clear() {
     super.clear();
-    ofJpa.resetRollbackOnly();
+    jpaHolder.resetRollbackOnly();
   }
 
   /** A holder numbers its savepoints, and a repeated name would replace an earlier savepoint. */
   @Override
   public Savepoint createSavepoint() throws SQLException {
-    return ofJpa.createSavepoint();
+    return jpaHolder.createSavepoint();
   }
 
   /** The first call of a JDBC manager that begins, before it has used the connection. */
   @Override
   public void setSynchronizedWithTransaction(boolean takenOver) {
-    if (takenOver && !allowed && appended.stream().anyMatch(AppendedMessages::hasWritten)) {
-      appended.forEach(messages -> messages.preventCommit(REFUSED));
-      throw new IllegalStateException(REFUSED);
+    if (takenOver
+        && !takeoverAllowed
+        && guardedAppends.stream().anyMatch(AppendedMessages::hasWritten)) {
+      guardedAppends.forEach(messages -> messages.preventCommit(TAKEOVER_REFUSED_MESSAGE));
+      throw new IllegalStateException(TAKEOVER_REFUSED_MESSAGE);
     }
     super.setSynchronizedWithTransaction(takenOver);
   }
@@ -148,17 +150,17 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   @Override
   public void beforeCommit(boolean readOnly) {
-    appended.forEach(messages -> messages.beforeCommit(readOnly));
+    guardedAppends.forEach(messages -> messages.beforeCommit(readOnly));
   }
 
   @Override
   public void afterCompletion(int status) {
-    undone |= status != STATUS_COMMITTED;
-    for (AppendedMessages messages : appended) {
+    rolledBackByJdbc |= status != STATUS_COMMITTED;
+    for (AppendedMessages messages : guardedAppends) {
       if (status == STATUS_COMMITTED) {
         messages.forgetCommitted();
       } else if (messages.hasWritten()) {
-        messages.preventCommit(ROLLED_BACK);
+        messages.preventCommit(ROLLBACK_AFTER_APPEND_MESSAGE);
       }
     }
   }

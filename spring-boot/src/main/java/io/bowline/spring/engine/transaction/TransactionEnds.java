@@ -27,7 +27,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
    * The end of the error message for an append after its transaction has ended. It follows the word
    * "since".
    */
-  public static final String ADVICE =
+  public static final String ALREADY_ENDED_MESSAGE =
       "the transaction has already been committed or rolled back. Append before that, as in"
           + " a @TransactionalEventListener(phase = BEFORE_COMMIT)";
 
@@ -61,7 +61,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
 
   /** Whether the thread is in a callback after the commit or rollback of its transaction. */
   public static boolean hasEnded() {
-    Begun current = current();
+    Begun current = findInnermostOpen();
     // The check of Spring's synchronization also works for a manager that is no bean, but not
     // in all callbacks.
     return (current != null && current.ended)
@@ -70,10 +70,10 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
   }
 
   /** Skips completed transactions, since Spring calls no listener after some failures. */
-  private static @Nullable Begun current() {
+  private static @Nullable Begun findInnermostOpen() {
     Begun found = INNERMOST.get();
     while (found != null && found.transaction.isCompleted()) {
-      found = found.outer;
+      found = found.enclosing;
     }
     return found;
   }
@@ -101,7 +101,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
       if (failure == null
           && transaction.isNewTransaction()
           && TransactionSynchronizationManager.isSynchronizationActive()) {
-        Begun begun = new Begun(transaction, current());
+        Begun begun = new Begun(transaction, findInnermostOpen());
         INNERMOST.set(begun);
         TransactionSynchronizationManager.registerSynchronization(begun);
       }
@@ -109,19 +109,19 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
 
     @Override
     public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
-      forget(transaction);
+      popTransaction(transaction);
     }
 
     @Override
     public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
-      forget(transaction);
+      popTransaction(transaction);
     }
 
     @SuppressWarnings("ReferenceEquality") // Spring passes the same object to each call
-    private static void forget(TransactionExecution transaction) {
-      Begun current = current();
+    private static void popTransaction(TransactionExecution transaction) {
+      Begun current = findInnermostOpen();
       if (current != null && current.transaction == transaction) {
-        INNERMOST.set(current.outer);
+        INNERMOST.set(current.enclosing);
       }
     }
   }
@@ -129,12 +129,12 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
   /** The first of the callbacks of a transaction. */
   private static final class Begun implements TransactionSynchronization {
     final TransactionExecution transaction;
-    final @Nullable Begun outer;
+    final @Nullable Begun enclosing;
     boolean ended;
 
-    Begun(TransactionExecution transaction, @Nullable Begun outer) {
+    Begun(TransactionExecution transaction, @Nullable Begun enclosing) {
       this.transaction = transaction;
-      this.outer = outer;
+      this.enclosing = enclosing;
     }
 
     @Override

@@ -25,41 +25,42 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class TransactionStart {
 
   private final DataSource database;
-  private final TransactionDefinition asked;
-  private volatile @Nullable String product;
+  private final TransactionDefinition requestedDefinition;
+  private volatile @Nullable String databaseProduct;
   private volatile boolean levelRefused;
 
-  public TransactionStart(DataSource database, TransactionDefinition asked) {
+  public TransactionStart(DataSource database, TransactionDefinition requestedDefinition) {
     this.database = database;
-    this.asked = asked;
+    this.requestedDefinition = requestedDefinition;
   }
 
   /** Begins a transaction, which {@link #run} must follow. */
   public TransactionStatus begin(PlatformTransactionManager manager) throws SQLException {
-    if (!isByStatement()) {
+    if (!isLevelSetByStatement()) {
       try {
-        return manager.getTransaction(asked);
+        return manager.getTransaction(requestedDefinition);
       } catch (InvalidIsolationLevelException refused) {
         levelRefused = true;
       }
     }
-    DefaultTransactionDefinition withoutLevel = new DefaultTransactionDefinition(asked);
+    DefaultTransactionDefinition withoutLevel =
+        new DefaultTransactionDefinition(requestedDefinition);
     withoutLevel.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
     return manager.getTransaction(withoutLevel);
   }
 
   /** Runs the work, and sets what {@link #begin} has left out before its first query. */
   public void run(Connection connection, ManagedTransactions.Work work) throws Exception {
-    if (!isByStatement()) {
+    if (!isLevelSetByStatement()) {
       work.in(connection);
       return;
     }
     // A manager may compare the current isolation level with that of a method that joins the
     // transaction.
     TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(
-        asked.getIsolationLevel());
+        requestedDefinition.getIsolationLevel());
     if (isPostgresql() && work instanceof LevelSettingWork own) {
-      own.in(connection, Dialects.POSTGRESQL.isolationStatement(connection, level()));
+      own.in(connection, Dialects.POSTGRESQL.isolationStatement(connection, isolationLevelSql()));
     } else {
       setLevel(connection);
       work.in(connection);
@@ -72,37 +73,38 @@ public final class TransactionStart {
   }
 
   private void setLevel(Connection connection) throws SQLException {
-    if (!"H2".equals(product)) {
+    if (!"H2".equals(databaseProduct)) {
       try (Statement statement = connection.createStatement()) {
         statement.execute(
-            Dialects.of(connection.getMetaData()).isolationStatement(connection, level()));
+            Dialects.of(connection.getMetaData())
+                .isolationStatement(connection, isolationLevelSql()));
       }
-    } else if (connection.getTransactionIsolation() != asked.getIsolationLevel()) {
+    } else if (connection.getTransactionIsolation() != requestedDefinition.getIsolationLevel()) {
       throw new IllegalStateException( // H2's statement would change the whole session
           "An inbox on H2 cannot run at %s, since JPA allows no isolation level. Remove hibernate.connection.handling_mode, or set that level on the data source"
-              .formatted(level()));
+              .formatted(isolationLevelSql()));
     }
   }
 
-  private String level() {
-    return switch (asked.getIsolationLevel()) {
+  private String isolationLevelSql() {
+    return switch (requestedDefinition.getIsolationLevel()) {
       case TransactionDefinition.ISOLATION_SERIALIZABLE -> "SERIALIZABLE";
       case TransactionDefinition.ISOLATION_REPEATABLE_READ -> "REPEATABLE READ";
       default -> "READ COMMITTED";
     };
   }
 
-  private boolean isByStatement() throws SQLException {
-    if (asked.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT) {
+  private boolean isLevelSetByStatement() throws SQLException {
+    if (requestedDefinition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT) {
       return false;
     }
-    if (product == null) {
-      product = SpringConnections.product(database);
+    if (databaseProduct == null) {
+      databaseProduct = SpringConnections.readProductName(database);
     }
     return levelRefused || isPostgresql();
   }
 
   private boolean isPostgresql() {
-    return "PostgreSQL".equalsIgnoreCase(product);
+    return "PostgreSQL".equalsIgnoreCase(databaseProduct);
   }
 }

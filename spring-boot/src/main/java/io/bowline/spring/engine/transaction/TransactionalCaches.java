@@ -20,20 +20,20 @@ public final class TransactionalCaches {
   /** Whether a bean is a transaction-aware cache manager. */
   public static boolean existIn(BeanFactory beans) {
     return beans.getBeanProvider(CacheManager.class).stream()
-        .anyMatch(TransactionalCaches::isAware);
+        .anyMatch(TransactionalCaches::isTransactionAware);
   }
 
-  private static boolean isAware(CacheManager caches) {
+  private static boolean isTransactionAware(CacheManager caches) {
     Method getter = ClassUtils.getMethodIfAvailable(caches.getClass(), "isTransactionAware");
     if (getter == null) {
-      return includes(caches);
+      return isProxyOrCallback(caches);
     }
     ReflectionUtils.makeAccessible(getter);
     return Boolean.TRUE.equals(ReflectionUtils.invokeMethod(getter, caches));
   }
 
   /** Whether this is Spring's proxy for such caches, or a callback of one of them. */
-  static boolean includes(Object part) {
+  static boolean isProxyOrCallback(Object part) {
     return part.getClass().getPackageName().equals(PACKAGE);
   }
 }

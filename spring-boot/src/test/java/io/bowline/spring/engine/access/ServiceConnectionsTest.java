@@ -83,7 +83,7 @@ public final class ServiceConnectionsTest {
 
   @Test
   void rabbitWithAllItsParts() {
-    BrokerAddress address = new BootSettings().service(RABBIT).access().parsed();
+    BrokerAddress address = new BootSettings().service(RABBIT).access().parseAddress();
     assertEquals(List.of("mq:5672"), address.hosts(1));
     assertEquals(Optional.of("shop"), address.user());
     assertEquals(Optional.of("s3/cr t@"), address.password());
@@ -108,7 +108,7 @@ public final class ServiceConnectionsTest {
     BrokerAccess rabbit =
         new BootSettings().service(new SecuredRabbit(RABBIT.getAddresses(), bundle())).access();
     rabbit.release().run();
-    assertEquals("amqps", rabbit.parsed().scheme());
+    assertEquals("amqps", rabbit.parseAddress().scheme());
     assertThat(rabbit.properties()).containsKeys("ssl.trust.store", "ssl.key.store");
   }
 
@@ -142,7 +142,7 @@ public final class ServiceConnectionsTest {
     BootSettings settings = new BootSettings().service(KAFKA).service(RABBIT);
     settings.isRefused("both Kafka and RabbitMQ", "bowline.address");
     settings.with("bowline.address=rabbitmq://any");
-    assertEquals(List.of("mq:5672"), settings.access().parsed().hosts(1));
+    assertEquals(List.of("mq:5672"), settings.access().parseAddress().hosts(1));
   }
 
   @Test

@@ -34,14 +34,15 @@ final class ValueMessagesTest {
   void aValueIsJsonWithTheNameOfItsClassUnlessItHasAType() {
     run(
         values -> {
-          Message placed = values.with(ORDERS, new Placed(3));
+          Message placed = values.withSerializedBody(ORDERS, new Placed(3));
           assertEquals("{\"amount\":3}", new String(placed.body(), UTF_8));
           assertEquals(
               Map.of(Codec.CONTENT_TYPE, "application/json", Message.TYPE, "Placed"),
               placed.headers());
-          assertEquals("own", type(values.with(ORDERS.type("own"), new Placed(3))));
-          assertEquals("", type(values.with(ORDERS.header("ce_type", "own"), new Placed(3))));
-          Message list = values.with(ORDERS, List.of(new Placed(3)));
+          assertEquals("own", type(values.withSerializedBody(ORDERS.type("own"), new Placed(3))));
+          assertEquals(
+              "", type(values.withSerializedBody(ORDERS.header("ce_type", "own"), new Placed(3))));
+          Message list = values.withSerializedBody(ORDERS, List.of(new Placed(3)));
           assertEquals("[{\"amount\":3}]", new String(list.body(), UTF_8));
           assertEquals("", type(list));
         });
@@ -56,9 +57,9 @@ final class ValueMessagesTest {
         values -> {
           assertEquals(
               Map.of(Codec.CONTENT_TYPE, "application/json", Message.TYPE, "Placed"),
-              values.with(copy, new Placed(3)).headers());
+              values.withSerializedBody(copy, new Placed(3)).headers());
           Message own = copy.type("own").header(Codec.CONTENT_TYPE, "application/own+json");
-          assertEquals(own.headers(), values.with(own, new Placed(3)).headers());
+          assertEquals(own.headers(), values.withSerializedBody(own, new Placed(3)).headers());
         });
   }
 
@@ -91,7 +92,8 @@ final class ValueMessagesTest {
     StaticListableBeanFactory beans = new StaticListableBeanFactory(Map.of("codecs", codecs));
 
     Message placed =
-        new ValueMessages(beans.getBeanProvider(ValueCodecs.class)).with(ORDERS, new Placed(3));
+        new ValueMessages(beans.getBeanProvider(ValueCodecs.class))
+            .withSerializedBody(ORDERS, new Placed(3));
 
     assertEquals(Map.of(header, "order.placed"), placed.headers());
   }
@@ -101,7 +103,7 @@ final class ValueMessagesTest {
     run(
         values -> {
           for (Object plain : List.of("ä", "ä".getBytes(UTF_8))) {
-            Message message = values.with(ORDERS, plain);
+            Message message = values.withSerializedBody(ORDERS, plain);
             assertEquals("ä", new String(message.body(), UTF_8));
             assertEquals(Map.of(), message.headers());
           }
@@ -114,11 +116,14 @@ final class ValueMessagesTest {
     run(
         values -> {
           Exception none =
-              assertThrows(NullPointerException.class, () -> values.with(ORDERS, null));
+              assertThrows(
+                  NullPointerException.class, () -> values.withSerializedBody(ORDERS, null));
           assertTrue(none.toString().contains("topic orders is null"), none::toString);
           for (Object message : List.of(ORDERS, new GenericMessage<>("text"))) {
             Exception refused =
-                assertThrows(IllegalArgumentException.class, () -> values.with(ORDERS, message));
+                assertThrows(
+                    IllegalArgumentException.class,
+                    () -> values.withSerializedBody(ORDERS, message));
             assertTrue(refused.toString().contains("itself a message"), refused::toString);
           }
         });

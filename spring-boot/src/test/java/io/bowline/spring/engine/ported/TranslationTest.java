@@ -113,7 +113,7 @@ final class TranslationTest {
                   + (type.contains("Map<") ? ".linger.ms" : "")
                   + "="
                   + (type.endsWith("Boolean") ? "true" : "7"))
-          .unused()
+          .unusedProperties()
           .isEmpty();
     } catch (IllegalStateException refused) {
       return String.valueOf(refused.getMessage()).matches("(?s).*(" + name + "|batch = 7).*");
@@ -150,9 +150,10 @@ final class TranslationTest {
                 "spring.kafka.producer.properties.batch.size=1",
                 "spring.kafka.consumer.isolation-level=READ-UNCOMMITTED",
                 "spring.kafka.producer.acks=1")
-            .client());
+            .transportSettings());
     assertEquals(
-        Map.of(), translated("memory", "spring.kafka.producer.compression-type=lz4").client());
+        Map.of(),
+        translated("memory", "spring.kafka.producer.compression-type=lz4").transportSettings());
   }
 
   @Test
@@ -164,14 +165,14 @@ final class TranslationTest {
                 "spring.kafka.producer.transaction-id-prefix=tx",
                 "spring.rabbitmq.listener.simple.prefetch=2",
                 "spring.rabbitmq.listener.simple.concurrency=3")
-            .client());
+            .transportSettings());
   }
 
   record Start(@Nullable String from) {}
 
   private static @Nullable String start(String... properties) {
     return translated("kafka", properties)
-        .completed("bowline.listener", Start.class, new Start("unported"))
+        .bindWithDefaults("bowline.listener", Start.class, new Start("unported"))
         .from();
   }
 
@@ -185,7 +186,7 @@ final class TranslationTest {
   @Test
   void onlyHeadersThatSpringWroteAsJsonLoseTheirQuotes() {
     assertThat(
-            JsonText.headers(
+            JsonText.unquoteHeaders(
                 Map.of(
                     "spring_json_header_types",
                     "{\"a\":\"java.net.URI\",\"b\":\"java.lang.String\"}",

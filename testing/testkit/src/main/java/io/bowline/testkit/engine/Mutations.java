@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /** Feeds a parser with damaged variants of a valid input. A seed decides them all. */
 public final class Mutations {
-  private static final List<String> EXTREMES =
+  private static final List<String> EXTREME_NUMBERS =
       List.of(
           "0",
           "-1",
@@ -37,47 +37,47 @@ public final class Mutations {
           "\377".repeat(9) + "\1");
 
   private final Random random;
-  private final int runs;
+  private final int inputsPerCheck;
 
   /** Each check tries this many inputs, and ten times as many in the long tier. */
-  public Mutations(long seed, int runs) {
+  public Mutations(long seed, int inputsPerCheck) {
     this.random = new Random(seed);
-    this.runs = Boolean.getBoolean("bowline.long") ? 10 * runs : runs;
+    this.inputsPerCheck = Boolean.getBoolean("bowline.long") ? 10 * inputsPerCheck : inputsPerCheck;
   }
 
   /** A property of one input. */
   public interface Check<T> {
-    void of(T input) throws Exception;
+    void verify(T input) throws Exception;
   }
 
   /** Checks variants of a text. */
-  public void ofText(String valid, Check<String> check) {
-    of(() -> mutated(valid, this::number), check);
+  public void checkTextVariants(String valid, Check<String> check) {
+    checkInputs(() -> mutateText(valid, this::randomNumber), check);
   }
 
   /** Checks variants of bytes. */
-  public void ofBytes(byte[] valid, Check<byte[]> check) {
+  public void checkByteVariants(byte[] valid, Check<byte[]> check) {
     String text = new String(valid, ISO_8859_1);
     HexFormat hex = HexFormat.of();
-    of(
-        () -> hex.formatHex(mutated(text, this::bytes).getBytes(ISO_8859_1)),
-        input -> check.of(hex.parseHex(input)));
+    checkInputs(
+        () -> hex.formatHex(mutateText(text, this::randomBinaryNumber).getBytes(ISO_8859_1)),
+        input -> check.verify(hex.parseHex(input)));
   }
 
   /** Checks generated inputs; a failure names its input. */
-  public <T> void of(Supplier<T> inputs, Check<T> check) {
-    for (int run = 0; run < runs; run++) {
+  public <T> void checkInputs(Supplier<T> inputs, Check<T> check) {
+    for (int run = 0; run < inputsPerCheck; run++) {
       T input = inputs.get();
       try {
-        check.of(input);
+        check.verify(input);
       } catch (Exception | AssertionError | OutOfMemoryError | StackOverflowError failure) {
-        throw new AssertionError("Input " + UserText.escaped(input) + ": " + failure, failure);
+        throw new AssertionError("Input " + UserText.escape(input) + ": " + failure, failure);
       }
     }
   }
 
   /** The result of a parser; empty if it refuses its input by one of these exceptions. */
-  public static <T> Optional<T> accepted(Supplier<T> parser, Class<?>... refusals) {
+  public static <T> Optional<T> tryParse(Supplier<T> parser, Class<?>... refusals) {
     try {
       return Optional.of(parser.get());
     } catch (RuntimeException failure) {
@@ -89,8 +89,8 @@ public final class Mutations {
   }
 
   /** A small number, or sometimes an extreme one. */
-  public String number() {
-    return oneIn(4) ? any(EXTREMES) : Integer.toString(random.nextInt(12));
+  public String randomNumber() {
+    return oneIn(4) ? pickRandom(EXTREME_NUMBERS) : Integer.toString(random.nextInt(12));
   }
 
   /** Returns true at random, on average once in this many calls. */
@@ -98,15 +98,15 @@ public final class Mutations {
     return random.nextInt(calls) == 0;
   }
 
-  private String bytes() {
-    return oneIn(2) ? any(EXTREME_BYTES) : Character.toString(random.nextInt(12));
+  private String randomBinaryNumber() {
+    return oneIn(2) ? pickRandom(EXTREME_BYTES) : Character.toString(random.nextInt(12));
   }
 
-  private String any(List<String> choices) {
+  private String pickRandom(List<String> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  private String mutated(String valid, Supplier<String> numbers) {
+  private String mutateText(String valid, Supplier<String> numbers) {
     StringBuilder text = new StringBuilder(valid);
     for (int left = 1 + random.nextInt(3); left > 0 && !text.isEmpty(); left--) {
       int at = random.nextInt(text.length());

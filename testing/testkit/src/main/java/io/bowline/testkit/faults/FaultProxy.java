@@ -35,7 +35,7 @@ public final class FaultProxy implements AutoCloseable {
   public static final int MOST_CONNECTIONS = 256;
 
   /** How long the proxy tries to reach the server for a new connection, in milliseconds. */
-  static final int CONNECT_MILLIS = 5_000;
+  static final int CONNECT_TIMEOUT_MILLIS = 5_000;
 
   private volatile InetSocketAddress target;
   private final ServerSocket listener;
@@ -88,18 +88,18 @@ public final class FaultProxy implements AutoCloseable {
   private void acceptAll() {
     while (!listener.isClosed()) {
       try {
-        accepted(listener.accept());
+        onAccepted(listener.accept());
       } catch (IOException e) {
         if (!listener.isClosed()) {
-          state.failed("accepting a connection: " + e);
+          state.recordFailure("accepting a connection: " + e);
         }
       }
     }
   }
 
-  private void accepted(Socket client) {
-    if (state.refuses() || links.size() >= MOST_CONNECTIONS) {
-      ProxyLink.reset(client);
+  private void onAccepted(Socket client) {
+    if (state.isRefusing() || links.size() >= MOST_CONNECTIONS) {
+      ProxyLink.closeWithReset(client);
       return;
     }
     ProxyLink link = new ProxyLink(client, target, state, links::remove);
@@ -112,7 +112,7 @@ public final class FaultProxy implements AutoCloseable {
 
   /** Ends all faults: forwards again without delay, and accepts connections. */
   public void forward() {
-    state.forward();
+    state.clearFaults();
   }
 
   /**
@@ -154,7 +154,7 @@ public final class FaultProxy implements AutoCloseable {
    * @throws AssertionError if fewer bytes were sent in time; the connections are cut all the same
    */
   public void dropAnswersThenCut(long requestBytes, Duration within) {
-    long before = state.begunToServer();
+    long before = state.bytesStartedToServer();
     dropAnswers();
     try {
       awaitToServer(before + requestBytes, within);
@@ -192,19 +192,19 @@ public final class FaultProxy implements AutoCloseable {
    * number.
    */
   public int cutFrozen() {
-    List<ProxyLink> frozen = links.stream().filter(ProxyLink::frozen).toList();
+    List<ProxyLink> frozen = links.stream().filter(ProxyLink::isFrozen).toList();
     frozen.forEach(ProxyLink::cut);
     return frozen.size();
   }
 
   /** Resets new connections from now on. */
   public void refuseConnections() {
-    state.refuse(true);
+    state.setRefusing(true);
   }
 
   /** Accepts new connections again. */
   public void acceptConnections() {
-    state.refuse(false);
+    state.setRefusing(false);
   }
 
   /**
@@ -217,17 +217,17 @@ public final class FaultProxy implements AutoCloseable {
       throw new IllegalArgumentException(
           "bandwidth must be at least 0, but it was " + bytesPerSecond);
     }
-    state.bandwidth(bytesPerSecond);
+    state.setBandwidth(bytesPerSecond);
   }
 
   /** Delays each read of at most 64 KiB by this time, one after another; zero for no delay. */
   public void latency(Duration eachWay) {
-    state.latency(eachWay);
+    state.setLatency(eachWay);
   }
 
   /** The number of connections accepted so far. */
   public long connections() {
-    return state.connections();
+    return state.acceptedConnections();
   }
 
   /** The number of open connections. */
@@ -237,17 +237,17 @@ public final class FaultProxy implements AutoCloseable {
 
   /** The number of bytes forwarded to the server. */
   public long toServer() {
-    return state.toServer();
+    return state.bytesToServer();
   }
 
   /** The number of bytes forwarded to clients. */
   public long toClients() {
-    return state.toClients();
+    return state.bytesToClients();
   }
 
   /** The number of dropped bytes. */
   public long dropped() {
-    return state.dropped();
+    return state.droppedBytes();
   }
 
   /**

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 
 /** A client's connection, the proxy's connection to the server, and a thread for each direction. */
 final class ProxyLink {
-  private static final int BUFFER = 64 * 1024;
+  private static final int BUFFER_BYTES = 64 * 1024;
 
   /** The direction of the bytes. */
   enum Direction {
@@ -25,26 +25,27 @@ final class ProxyLink {
   private final Socket server = new Socket();
   private final InetSocketAddress target;
   private final ProxyState state;
-  private final Consumer<ProxyLink> ended;
-  private final AtomicInteger pumps = new AtomicInteger(2);
+  private final Consumer<ProxyLink> onEnded;
+  private final AtomicInteger runningPumps = new AtomicInteger(2);
   private volatile boolean frozen;
 
   /** Opens when the link is cut, which stops the forwarding. */
-  private final CountDownLatch over = new CountDownLatch(1);
+  private final CountDownLatch cutSignal = new CountDownLatch(1);
 
-  ProxyLink(Socket client, InetSocketAddress target, ProxyState state, Consumer<ProxyLink> ended) {
+  ProxyLink(
+      Socket client, InetSocketAddress target, ProxyState state, Consumer<ProxyLink> onEnded) {
     this.client = client;
     this.target = target;
     this.state = state;
-    this.ended = ended;
+    this.onEnded = onEnded;
   }
 
   void start() {
-    state.connected();
-    thread("requests", this::connectAndForward).start();
+    state.onConnected();
+    newDaemonThread("requests", this::connectAndForward).start();
   }
 
-  private Thread thread(String what, Runnable work) {
+  private Thread newDaemonThread(String what, Runnable work) {
     Thread thread = new Thread(work, "fault-proxy-" + what);
     thread.setDaemon(true);
     return thread;
@@ -55,62 +56,62 @@ final class ProxyLink {
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
       // Connecting counts as the first packet, so it also waits while the proxy is frozen.
-      state.admits(this, Direction.TO_SERVER);
+      state.awaitPermissionToForward(this, Direction.TO_SERVER);
       server.connect(
           new InetSocketAddress(target.getHostString(), target.getPort()),
-          FaultProxy.CONNECT_MILLIS);
+          FaultProxy.CONNECT_TIMEOUT_MILLIS);
     } catch (IOException | InterruptedException unreachable) {
-      state.failed("connecting to " + target + ": " + unreachable);
-      pumps.decrementAndGet(); // the thread for the responses will never start
+      state.recordFailure("connecting to " + target + ": " + unreachable);
+      runningPumps.decrementAndGet(); // the thread for the responses will never start
       cut();
-      pumpEnded();
+      onPumpEnded();
       return;
     }
-    thread("answers", () -> pump(server, client, Direction.TO_CLIENT)).start();
-    pump(client, server, Direction.TO_SERVER);
+    newDaemonThread("answers", () -> pumpBytes(server, client, Direction.TO_CLIENT)).start();
+    pumpBytes(client, server, Direction.TO_SERVER);
   }
 
-  private void pump(Socket from, Socket to, Direction direction) {
+  private void pumpBytes(Socket from, Socket to, Direction direction) {
     try {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
-      byte[] buffer = new byte[BUFFER];
-      for (int read = read(in, buffer); read >= 0; read = read(in, buffer)) {
-        state.carry(this, direction, read);
-        if (state.admits(this, direction)) {
-          forward(out, buffer, read, direction);
+      byte[] buffer = new byte[BUFFER_BYTES];
+      for (int read = readChunk(in, buffer); read >= 0; read = readChunk(in, buffer)) {
+        state.awaitBandwidth(this, direction, read);
+        if (state.awaitPermissionToForward(this, direction)) {
+          forwardChunk(out, buffer, read, direction);
         } else if (direction == Direction.TO_CLIENT) {
-          state.dropped(read);
+          state.addDroppedBytes(read);
         }
       }
-      if (state.admits(this, direction)) {
+      if (state.awaitPermissionToForward(this, direction)) {
         to.shutdownOutput();
       } else {
-        broke(); // a stream whose bytes were dropped must not end normally
+        cutUnlessAlreadyCut(); // a stream whose bytes were dropped must not end normally
       }
     } catch (IOException e) {
-      broke();
+      cutUnlessAlreadyCut();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       cut();
     } finally {
-      pumpEnded();
+      onPumpEnded();
     }
   }
 
-  private int read(InputStream in, byte[] buffer) throws IOException {
-    return in.read(buffer, 0, state.largestRead(buffer.length));
+  private int readChunk(InputStream in, byte[] buffer) throws IOException {
+    return in.read(buffer, 0, state.maxReadBytes(buffer.length));
   }
 
-  private void forward(OutputStream out, byte[] buffer, int bytes, Direction direction)
+  private void forwardChunk(OutputStream out, byte[] buffer, int bytes, Direction direction)
       throws IOException {
     boolean written = false;
-    state.writeBegins(direction, bytes);
+    state.onWriteStarted(direction, bytes);
     try {
       out.write(buffer, 0, bytes);
       written = true;
     } finally {
-      state.writeEnded(direction, bytes, written);
+      state.onWriteEnded(direction, bytes, written);
     }
   }
 
@@ -118,50 +119,50 @@ final class ProxyLink {
    * Ends the other side too if one side ends by itself. After a cut, each side ends as the cut
    * requires.
    */
-  private void broke() {
-    if (!over()) {
+  private void cutUnlessAlreadyCut() {
+    if (!isCut()) {
       cut();
     }
   }
 
-  private void pumpEnded() {
-    if (pumps.decrementAndGet() == 0) {
-      reset(client);
-      reset(server);
-      ended.accept(this);
-      state.changed();
+  private void onPumpEnded() {
+    if (runningPumps.decrementAndGet() == 0) {
+      closeWithReset(client);
+      closeWithReset(server);
+      onEnded.accept(this);
+      state.onLinkChanged();
     }
   }
 
-  boolean frozen() {
+  boolean isFrozen() {
     return frozen;
   }
 
-  boolean over() {
-    return over.getCount() == 0;
+  boolean isCut() {
+    return cutSignal.getCount() == 0;
   }
 
   /** Waits so long, or until this link is cut. */
   void awaitCut(long nanos) throws InterruptedException {
-    var unused = over.await(nanos, TimeUnit.NANOSECONDS);
+    var unused = cutSignal.await(nanos, TimeUnit.NANOSECONDS);
   }
 
   void freeze() {
     frozen = true;
-    state.changed();
+    state.onLinkChanged();
   }
 
   void thaw() {
     frozen = false;
-    state.changed();
+    state.onLinkChanged();
   }
 
   /** Resets both sides. */
   void cut() {
-    over.countDown();
-    reset(client);
-    reset(server);
-    state.changed();
+    cutSignal.countDown();
+    closeWithReset(client);
+    closeWithReset(server);
+    state.onLinkChanged();
   }
 
   /**
@@ -169,18 +170,18 @@ final class ProxyLink {
    * end.
    */
   void cutAfterRequests() {
-    over.countDown();
-    reset(client);
+    cutSignal.countDown();
+    closeWithReset(client);
     try {
       server.shutdownOutput();
     } catch (IOException notConnected) {
-      reset(server);
+      closeWithReset(server);
     }
-    state.changed();
+    state.onLinkChanged();
   }
 
   /** Closes a socket with a TCP reset. */
-  static void reset(Socket socket) {
+  static void closeWithReset(Socket socket) {
     try (socket) {
       if (!socket.isClosed()) {
         socket.setSoLinger(true, 0);

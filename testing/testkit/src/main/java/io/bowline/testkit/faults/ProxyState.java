@@ -15,19 +15,19 @@ final class ProxyState {
 
   private boolean frozen;
   private boolean dropsAnswers;
-  private boolean refuses;
+  private boolean refusingConnections;
   private volatile long latencyNanos;
   private long bytesPerSecond;
 
   /** When the link has carried everything that it was given, in each direction. */
-  private final Map<Direction, Long> freeAt = new EnumMap<>(Direction.class);
+  private final Map<Direction, Long> freeAtNanos = new EnumMap<>(Direction.class);
 
-  private long connections;
-  private long toServer;
-  private long beingWrittenToServer;
-  private long toClients;
-  private long dropped;
-  private String lastTrouble = "none";
+  private long acceptedConnections;
+  private long bytesToServer;
+  private long bytesBeingWrittenToServer;
+  private long bytesToClients;
+  private long droppedBytes;
+  private String lastFailure = "none";
 
   synchronized void freeze() {
     frozen = true;
@@ -46,128 +46,129 @@ final class ProxyState {
     dropsAnswers = false;
   }
 
-  synchronized void refuse(boolean refuse) {
-    refuses = refuse;
+  synchronized void setRefusing(boolean refuse) {
+    refusingConnections = refuse;
   }
 
-  synchronized void latency(Duration eachWay) {
+  synchronized void setLatency(Duration eachWay) {
     latencyNanos = eachWay.toNanos();
   }
 
-  synchronized void bandwidth(long bytes) {
+  synchronized void setBandwidth(long bytes) {
     bytesPerSecond = bytes;
-    freeAt.clear();
+    freeAtNanos.clear();
     notifyAll();
   }
 
   /** The most bytes of one read, so that a limited link carries them evenly. */
-  synchronized int largestRead(int buffer) {
+  synchronized int maxReadBytes(int buffer) {
     long limit = bytesPerSecond;
     return limit == 0 ? buffer : (int) Math.max(1, Math.min(buffer, limit / 50));
   }
 
   /** Waits for as long as these bytes take, behind those of all connections. */
-  synchronized void carry(ProxyLink link, Direction direction, int bytes)
+  synchronized void awaitBandwidth(ProxyLink link, Direction direction, int bytes)
       throws InterruptedException {
     if (bytesPerSecond == 0) {
       return;
     }
     long earliest = System.nanoTime() - SLACK_NANOS;
-    long free = freeAt.getOrDefault(direction, earliest + SLACK_NANOS);
+    long free = freeAtNanos.getOrDefault(direction, earliest + SLACK_NANOS);
     long until = (free - earliest > 0 ? free : earliest) + bytes * 1_000_000_000L / bytesPerSecond;
-    freeAt.put(direction, until);
-    while (until - System.nanoTime() > 0 && bytesPerSecond > 0 && !link.over()) {
+    freeAtNanos.put(direction, until);
+    while (until - System.nanoTime() > 0 && bytesPerSecond > 0 && !link.isCut()) {
       TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
     }
   }
 
-  synchronized void forward() {
+  synchronized void clearFaults() {
     frozen = false;
     dropsAnswers = false;
-    refuses = false;
+    refusingConnections = false;
     latencyNanos = 0;
     bytesPerSecond = 0;
     notifyAll();
   }
 
-  synchronized boolean refuses() {
-    return refuses;
+  synchronized boolean isRefusing() {
+    return refusingConnections;
   }
 
   /** Waits while this link is frozen, and for the latency; false if the data has to be dropped. */
-  boolean admits(ProxyLink link, Direction direction) throws InterruptedException {
+  boolean awaitPermissionToForward(ProxyLink link, Direction direction)
+      throws InterruptedException {
     // The delay does not wait on this monitor: each write of any link would wake all the others
     // that are delayed.
     link.awaitCut(latencyNanos);
-    return admitsOnceThawed(link, direction);
+    return awaitThawAndPermission(link, direction);
   }
 
-  private synchronized boolean admitsOnceThawed(ProxyLink link, Direction direction)
+  private synchronized boolean awaitThawAndPermission(ProxyLink link, Direction direction)
       throws InterruptedException {
-    while ((frozen || link.frozen()) && !link.over()) {
+    while ((frozen || link.isFrozen()) && !link.isCut()) {
       wait();
     }
-    return !link.over() && !(direction == Direction.TO_CLIENT && dropsAnswers);
+    return !link.isCut() && !(direction == Direction.TO_CLIENT && dropsAnswers);
   }
 
   /** Notifies waiting threads that a link has changed. */
-  synchronized void changed() {
+  synchronized void onLinkChanged() {
     notifyAll();
   }
 
-  synchronized void connected() {
-    connections++;
+  synchronized void onConnected() {
+    acceptedConnections++;
     notifyAll();
   }
 
-  synchronized void writeBegins(Direction direction, int bytes) {
+  synchronized void onWriteStarted(Direction direction, int bytes) {
     if (direction == Direction.TO_SERVER) {
-      beingWrittenToServer += bytes;
+      bytesBeingWrittenToServer += bytes;
     }
   }
 
-  synchronized void writeEnded(Direction direction, int bytes, boolean written) {
+  synchronized void onWriteEnded(Direction direction, int bytes, boolean written) {
     int forwarded = written ? bytes : 0;
     if (direction == Direction.TO_SERVER) {
-      beingWrittenToServer -= bytes;
-      toServer += forwarded;
+      bytesBeingWrittenToServer -= bytes;
+      bytesToServer += forwarded;
     } else {
-      toClients += forwarded;
+      bytesToClients += forwarded;
     }
     notifyAll();
   }
 
-  synchronized void dropped(int bytes) {
-    dropped += bytes;
+  synchronized void addDroppedBytes(int bytes) {
+    droppedBytes += bytes;
     notifyAll();
   }
 
-  synchronized void failed(String what) {
-    lastTrouble = what;
+  synchronized void recordFailure(String what) {
+    lastFailure = what;
   }
 
-  synchronized long connections() {
-    return connections;
+  synchronized long acceptedConnections() {
+    return acceptedConnections;
   }
 
-  synchronized long toServer() {
-    return toServer;
+  synchronized long bytesToServer() {
+    return bytesToServer;
   }
 
   /**
    * The bytes forwarded to the server, including writes that have not returned yet: the server may
    * have answered them already.
    */
-  synchronized long begunToServer() {
-    return toServer + beingWrittenToServer;
+  synchronized long bytesStartedToServer() {
+    return bytesToServer + bytesBeingWrittenToServer;
   }
 
-  synchronized long toClients() {
-    return toClients;
+  synchronized long bytesToClients() {
+    return bytesToClients;
   }
 
-  synchronized long dropped() {
-    return dropped;
+  synchronized long droppedBytes() {
+    return droppedBytes;
   }
 
   synchronized void await(String what, BooleanSupplier holds, Duration within) {
@@ -189,6 +190,6 @@ final class ProxyState {
   @Override
   public synchronized String toString() {
     return "%d taken, %d bytes to the server, %d to clients, %d dropped, last trouble: %s"
-        .formatted(connections, toServer, toClients, dropped, lastTrouble);
+        .formatted(acceptedConnections, bytesToServer, bytesToClients, droppedBytes, lastFailure);
   }
 }

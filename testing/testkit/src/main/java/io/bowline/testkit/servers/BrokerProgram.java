@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 
 /** Starts a broker for trying things out, prints its address, and runs until it is stopped. */
 final class BrokerProgram {
-  private static final Map<String, Supplier<BrokerServer>> KINDS =
+  private static final Map<String, Supplier<BrokerServer>> STARTERS_BY_KIND =
       Map.of(
           "kafka", LocalKafka::startNew,
           "rabbitmq", LocalRabbit::startNewest,
@@ -15,16 +15,16 @@ final class BrokerProgram {
   private BrokerProgram() {}
 
   public static void main(String[] arguments) throws InterruptedException {
-    Supplier<BrokerServer> kind = arguments.length == 1 ? KINDS.get(arguments[0]) : null;
+    Supplier<BrokerServer> kind = arguments.length == 1 ? STARTERS_BY_KIND.get(arguments[0]) : null;
     if (kind == null) {
       System.err.println("Which broker? broker kafka, broker rabbitmq or broker rocketmq");
       System.exit(2);
       return;
     }
-    serve(kind.get());
+    printAddressAndWait(kind.get());
   }
 
-  static void serve(BrokerServer server) throws InterruptedException {
+  static void printAddressAndWait(BrokerServer server) throws InterruptedException {
     System.err.println(
         server.origin() + " runs until it is stopped (Ctrl-C); then its data is gone");
     System.out.println(server.address());

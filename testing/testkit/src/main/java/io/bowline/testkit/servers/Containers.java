@@ -13,7 +13,7 @@ import java.util.function.BiFunction;
  * Starts real brokers and databases in containers, by Testcontainers. Each method starts a new one,
  * which the caller closes. The result is empty if no Docker engine answers or Testcontainers is not
  * on the class path. It is also empty, after a line on standard output, if the image is missing and
- * cannot be pulled within {@value ContainersImages#PULL_WITHIN_SECONDS} s, or if the server does
+ * cannot be pulled within {@value ContainersImages#PULL_TIMEOUT_SECONDS} s, or if the server does
  * not start.
  *
  * <p>Images are configured by the system properties {@code bowline.kafka.image} and likewise for
@@ -28,13 +28,13 @@ public final class Containers {
 
   /** A Kafka node, both controller and broker, that does not create topics automatically. */
   public static Optional<BrokerServer> kafka() {
-    return started(
+    return tryStartContainer(
         "kafka", "apache/kafka:4.4.0", (image, host) -> ContainersRecipes.kafka(image, host));
   }
 
   /** A RabbitMQ node with the management plugin; the address contains the management API too. */
   public static Optional<BrokerServer> rabbitmq() {
-    return started(
+    return tryStartContainer(
         "rabbitmq",
         "rabbitmq:4-management",
         (image, host) -> ContainersRecipes.rabbitmq(image, host));
@@ -42,7 +42,7 @@ public final class Containers {
 
   /** RocketMQ's name server, broker and proxy in one container. */
   public static Optional<BrokerServer> rocketmq() {
-    return started(
+    return tryStartContainer(
         "rocketmq",
         "apache/rocketmq:5.5.1",
         (image, host) -> ContainersRecipes.rocketmq(image, host));
@@ -50,29 +50,31 @@ public final class Containers {
 
   /** PostgreSQL with user {@code postgres} and no password. */
   public static Optional<BrokerServer> postgres() {
-    return started(
+    return tryStartContainer(
         "postgres", "postgres:18", (image, host) -> ContainersDatabases.postgres(image, host));
   }
 
   /** MariaDB with an empty database {@code bowline}, user {@code root} and no password. */
   public static Optional<BrokerServer> mariaDb() {
-    return started(
+    return tryStartContainer(
         "mariadb", "mariadb:11.8", (image, host) -> ContainersDatabases.mariaDb(image, host));
   }
 
   /** Redis without eviction, which writes each command to its file before it answers. */
   public static Optional<BrokerServer> redis() {
-    return started("redis", "redis:8", (image, host) -> ContainersDatabases.redis(image, host));
+    return tryStartContainer(
+        "redis", "redis:8", (image, host) -> ContainersDatabases.redis(image, host));
   }
 
   /** MongoDB as a replica set of one node. */
   public static Optional<BrokerServer> mongoDb() {
-    return started("mongodb", "mongo:8", (image, host) -> ContainersDatabases.mongoDb(image, host));
+    return tryStartContainer(
+        "mongodb", "mongo:8", (image, host) -> ContainersDatabases.mongoDb(image, host));
   }
 
   /** A single ZooKeeper server, with sessions from 1 s. */
   public static Optional<BrokerServer> zooKeeper() {
-    return started(
+    return tryStartContainer(
         "zookeeper", "zookeeper:3.9", (image, host) -> ContainersDatabases.zooKeeper(image, host));
   }
 
@@ -80,14 +82,14 @@ public final class Containers {
    * Starts a container, if that is possible. Callers pass the recipe as a lambda, which keeps
    * Testcontainers' classes from being loaded before they are needed.
    */
-  private static Optional<BrokerServer> started(
+  private static Optional<BrokerServer> tryStartContainer(
       String name, String defaultImage, BiFunction<String, String, ContainersServer> recipe) {
     String image = System.getProperty("bowline." + name + ".image", defaultImage);
-    if (!testcontainersIsHere() || !ContainersEngine.answers()) {
+    if (!hasTestcontainers() || !ContainersEngine.isReachable()) {
       return Optional.empty();
     }
     try {
-      String host = ContainersImages.hostWith(image);
+      String host = ContainersImages.ensureImageAndGetHost(image);
       ContainersServer server = recipe.apply(image, host);
       server.create();
       return Optional.of(server);
@@ -97,7 +99,7 @@ public final class Containers {
     }
   }
 
-  private static boolean testcontainersIsHere() {
+  private static boolean hasTestcontainers() {
     try {
       ClassLoader loader = Containers.class.getClassLoader();
       Class.forName("org.testcontainers.DockerClientFactory", false, loader);

@@ -23,8 +23,8 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 public final class FreePorts {
 
-  static final int FIRST = 20_000;
-  static final int LAST = 30_000;
+  static final int FIRST_PORT = 20_000;
+  static final int LAST_PORT = 30_000;
 
   private FreePorts() {}
 
@@ -39,26 +39,27 @@ public final class FreePorts {
 
   /** Returns a free port, and reserves {@code port - distance} too: RocketMQ uses both. */
   public static synchronized int takeWithLower(int distance) {
-    int range = LAST - FIRST - distance;
+    int range = LAST_PORT - FIRST_PORT - distance;
     int start = ThreadLocalRandom.current().nextInt(range);
     for (int tried = 0; tried < range; tried++) {
-      int lower = FIRST + (start + tried) % range;
-      if (takeBoth(lower, lower + distance)) {
+      int lower = FIRST_PORT + (start + tried) % range;
+      if (tryReserveBoth(lower, lower + distance)) {
         return lower + distance;
       }
     }
     throw new IllegalStateException(
-        "No free port found between %d and %d; what listens there?".formatted(FIRST, LAST));
+        "No free port found between %d and %d; what listens there?"
+            .formatted(FIRST_PORT, LAST_PORT));
   }
 
-  private static boolean takeBoth(int lower, int upper) {
-    if (!bindable(lower) || !bindable(upper) || !locked(lower)) {
+  private static boolean tryReserveBoth(int lower, int upper) {
+    if (!canBind(lower) || !canBind(upper) || !tryLockPort(lower)) {
       return false;
     }
-    return lower == upper || locked(upper);
+    return lower == upper || tryLockPort(upper);
   }
 
-  private static boolean bindable(int port) {
+  private static boolean canBind(int port) {
     try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       return socket.isBound();
     } catch (IOException inUse) {
@@ -66,7 +67,7 @@ public final class FreePorts {
     }
   }
 
-  private static boolean locked(int port) {
+  private static boolean tryLockPort(int port) {
     try {
       return Locks.FILE.tryLock(port, 1, false) != null;
     } catch (OverlappingFileLockException ours) {
@@ -85,9 +86,9 @@ public final class FreePorts {
         Path.of(
             System.getProperty("java.io.tmpdir"),
             "bowline-ports-" + System.getProperty("user.name") + ".lock");
-    static final FileChannel FILE = open();
+    static final FileChannel FILE = openLockFile();
 
-    private static FileChannel open() {
+    private static FileChannel openLockFile() {
       try {
         return FileChannel.open(PATH, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       } catch (IOException e) {

@@ -16,9 +16,10 @@ import java.util.stream.Collectors;
  * <p>Immutable.
  */
 public final class JavaCommand {
-  static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+  static final String JAVA_EXECUTABLE =
+      Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
-  private static final List<String> QUICK_START =
+  private static final List<String> QUICK_START_OPTIONS =
       List.of(
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
@@ -28,13 +29,14 @@ public final class JavaCommand {
           "-XX:-UsePerfData"); // a killed JVM would leave its file behind
 
   private final String classPath;
-  private final String main;
+  private final String mainClass;
   private final List<String> options;
   private final List<String> arguments;
 
-  private JavaCommand(String classPath, String main, List<String> options, List<String> arguments) {
+  private JavaCommand(
+      String classPath, String mainClass, List<String> options, List<String> arguments) {
     this.classPath = classPath;
-    this.main = main;
+    this.mainClass = mainClass;
     this.options = List.copyOf(options);
     this.arguments = List.copyOf(arguments);
   }
@@ -46,14 +48,14 @@ public final class JavaCommand {
 
   /** Runs the class with this name from another class path. */
   public static JavaCommand of(String classPath, String main, List<String> arguments) {
-    return new JavaCommand(classPath, main, QUICK_START, arguments);
+    return new JavaCommand(classPath, main, QUICK_START_OPTIONS, arguments);
   }
 
   /** A copy with more options for the JVM, each without quotes. */
   public JavaCommand options(List<String> more) {
     List<String> all = new ArrayList<>(options);
     all.addAll(more);
-    return new JavaCommand(classPath, main, all, arguments);
+    return new JavaCommand(classPath, mainClass, all, arguments);
   }
 
   /**
@@ -67,7 +69,7 @@ public final class JavaCommand {
 
   /** The command, with options and class path on the command line. */
   public List<String> toList() {
-    return command(forJvm());
+    return buildCommand(jvmArguments());
   }
 
   /**
@@ -76,30 +78,33 @@ public final class JavaCommand {
    * @throws UncheckedIOException if the file cannot be written
    */
   public List<String> toList(Path argumentFile) {
-    String lines = forJvm().stream().map(JavaCommand::quoted).collect(Collectors.joining("\n"));
+    String lines =
+        jvmArguments().stream()
+            .map(JavaCommand::quoteForArgumentFile)
+            .collect(Collectors.joining("\n"));
     try {
       Files.writeString(argumentFile, lines);
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot write the arguments of a JVM to " + argumentFile, e);
     }
-    return command(List.of("@" + argumentFile));
+    return buildCommand(List.of("@" + argumentFile));
   }
 
-  private List<String> command(List<String> forJvm) {
-    List<String> words = new ArrayList<>(List.of(JAVA));
+  private List<String> buildCommand(List<String> forJvm) {
+    List<String> words = new ArrayList<>(List.of(JAVA_EXECUTABLE));
     words.addAll(forJvm);
-    words.add(main);
+    words.add(mainClass);
     words.addAll(arguments);
     return words;
   }
 
-  private List<String> forJvm() {
+  private List<String> jvmArguments() {
     List<String> all = new ArrayList<>(options);
     all.addAll(List.of("-cp", classPath));
     return all;
   }
 
-  private static String quoted(String word) {
+  private static String quoteForArgumentFile(String word) {
     return '"' + word.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
   }
 }

@@ -27,9 +27,9 @@ import java.util.stream.Stream;
  * from Linux's {@code /proc}, and opens no connection.
  */
 public final class ListeningSockets {
-  private static final Path TABLES = Path.of("/proc/self/net");
-  private static final String LISTENING = "0A";
-  private static final Pattern PORT = Pattern.compile(":(\\d+)(?:[/?#,]|$)");
+  private static final Path SOCKET_TABLES = Path.of("/proc/self/net");
+  private static final String TCP_STATE_LISTEN = "0A";
+  private static final Pattern PORT_IN_ADDRESS = Pattern.compile(":(\\d+)(?:[/?#,]|$)");
 
   private ListeningSockets() {}
 
@@ -45,8 +45,8 @@ public final class ListeningSockets {
 
   /** Checks these processes, and the port in this address, which must be listening. */
   static void assertLoopbackOnly(String address, Stream<ProcessHandle> processes) {
-    assumeTrue(Files.isDirectory(TABLES), "only Linux has " + TABLES);
-    Matcher found = PORT.matcher(address);
+    assumeTrue(Files.isDirectory(SOCKET_TABLES), "only Linux has " + SOCKET_TABLES);
+    Matcher found = PORT_IN_ADDRESS.matcher(address);
     assertTrue(found.find(), "The server's address has no port");
     int port = Integer.parseInt(found.group(1));
     Set<String> open = new HashSet<>();
@@ -54,7 +54,7 @@ public final class ListeningSockets {
     // Sockets are matched by the port too: root in a container may not see the files of a
     // server's own user.
     List<InetSocketAddress> listening =
-        all().stream()
+        readListeningSockets().stream()
             .filter(each -> open.contains(each.file()) || each.address().getPort() == port)
             .map(Listening::address)
             .toList();
@@ -74,11 +74,11 @@ public final class ListeningSockets {
    */
   record Listening(InetSocketAddress address, String file) {}
 
-  private static List<Listening> all() {
+  private static List<Listening> readListeningSockets() {
     List<Listening> all = new ArrayList<>();
-    for (Path table : List.of(TABLES.resolve("tcp"), TABLES.resolve("tcp6"))) {
+    for (Path table : List.of(SOCKET_TABLES.resolve("tcp"), SOCKET_TABLES.resolve("tcp6"))) {
       try {
-        all.addAll(Files.exists(table) ? in(Files.readAllLines(table)) : List.of());
+        all.addAll(Files.exists(table) ? parseTable(Files.readAllLines(table)) : List.of());
       } catch (IOException e) {
         throw new UncheckedIOException("Cannot read " + table, e);
       }
@@ -87,16 +87,16 @@ public final class ListeningSockets {
   }
 
   /** The listening sockets in the lines of a table; proc_net(5) describes the columns. */
-  static List<Listening> in(List<String> table) {
+  static List<Listening> parseTable(List<String> table) {
     return table.stream()
         .map(line -> line.strip().split("\\s+", -1))
-        .filter(columns -> columns[3].equals(LISTENING))
-        .map(columns -> new Listening(address(columns[1]), "socket:[" + columns[9] + "]"))
+        .filter(columns -> columns[3].equals(TCP_STATE_LISTEN))
+        .map(columns -> new Listening(parseAddress(columns[1]), "socket:[" + columns[9] + "]"))
         .toList();
   }
 
   /** Reads {@code 0100007F:1F90}: words of 32 bits in the processor's byte order, and the port. */
-  private static InetSocketAddress address(String text) {
+  private static InetSocketAddress parseAddress(String text) {
     int colon = text.indexOf(':');
     ByteBuffer bytes = ByteBuffer.wrap(new byte[colon / 2]).order(ByteOrder.nativeOrder());
     for (int word = 0; word < colon; word += 8) {
@@ -116,13 +116,13 @@ public final class ListeningSockets {
    */
   private static List<String> openFiles(ProcessHandle process) {
     try (Stream<Path> files = Files.list(Path.of("/proc/" + process.pid() + "/fd"))) {
-      return files.flatMap(ListeningSockets::target).toList();
+      return files.flatMap(ListeningSockets::readLinkTarget).toList();
     } catch (IOException | UncheckedIOException endedOrHidden) {
       return List.of();
     }
   }
 
-  private static Stream<String> target(Path link) {
+  private static Stream<String> readLinkTarget(Path link) {
     try {
       return Stream.of(Files.readSymbolicLink(link).toString());
     } catch (IOException closedMeanwhile) {

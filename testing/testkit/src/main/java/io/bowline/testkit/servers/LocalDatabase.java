@@ -26,18 +26,17 @@ final class LocalDatabase extends LocalServer {
    * How to start a database and check that it is ready.
    *
    * @param version a description, such as {@code Redis 7.0.15}
-   * @param addressOfPort its address, with {@code %d} for the port
+   * @param addressFormat its address, with {@code %d} for the port
    * @param command starts the server
-   * @param question checks whether it serves clients on a port
+   * @param probe checks whether it serves clients on a port
    */
-  record Recipe(
-      String version, String addressOfPort, List<String> command, DatabaseProbe question) {}
+  record Recipe(String version, String addressFormat, List<String> command, DatabaseProbe probe) {}
 
   private LocalDatabase(ServerFolder folder, int port, Recipe recipe) {
     this.folder = folder;
     this.port = port;
     this.recipe = recipe;
-    server = folder.process("server", recipe.command, ServerFolder.ENVIRONMENT);
+    server = folder.newProcess("server", recipe.command, ServerFolder.MINIMAL_ENVIRONMENT);
     proxy = FaultProxy.to("127.0.0.1", port);
   }
 
@@ -49,7 +48,8 @@ final class LocalDatabase extends LocalServer {
   static LocalDatabase startIn(ServerFolder folder, IntFunction<Recipe> prepare) {
     try {
       int port = FreePorts.take(1).get(0);
-      return started(new LocalDatabase(folder, port, prepare.apply(port)), LocalDatabase::start);
+      return startOrClose(
+          new LocalDatabase(folder, port, prepare.apply(port)), LocalDatabase::start);
     } catch (RuntimeException e) {
       folder.close();
       throw e;
@@ -58,12 +58,12 @@ final class LocalDatabase extends LocalServer {
 
   @Override
   public String address() {
-    return recipe.addressOfPort.formatted(port);
+    return recipe.addressFormat.formatted(port);
   }
 
   @Override
   public Optional<Proxied> proxied() {
-    return Optional.of(new Proxied(recipe.addressOfPort.formatted(proxy.port()), proxy));
+    return Optional.of(new Proxied(recipe.addressFormat.formatted(proxy.port()), proxy));
   }
 
   @Override
@@ -74,7 +74,7 @@ final class LocalDatabase extends LocalServer {
   @Override
   public void start() {
     server.start();
-    server.awaitReady(() -> recipe.question.answered("127.0.0.1", port), Patience.limit());
+    server.awaitReady(() -> recipe.probe.isReady("127.0.0.1", port), Patience.limit());
   }
 
   @Override

@@ -37,19 +37,19 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
     int behindProxy = ports.get(2);
     int proxied = ports.get(3);
     List<Listener> listeners = new ArrayList<>();
-    listeners.add(Listener.plain("PLAINTEXT", port));
-    listeners.add(Listener.plain("CONTROLLER", controller));
+    listeners.add(Listener.plaintext("PLAINTEXT", port));
+    listeners.add(Listener.plaintext("CONTROLLER", controller));
     // Kafka answers a client with the address that this listener advertises: the proxy's.
     listeners.add(new Listener("PROXIED", "PLAINTEXT", behindProxy, proxied));
-    Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.replicated(1));
+    Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.replicationSettings(1));
     if (secured) {
       for (LocalKafkaListener listener : LocalKafkaListener.values()) {
         int at = FreePorts.take(1).get(0);
         securedPorts.put(listener, at);
-        listeners.add(new Listener(listener.listener(), listener.protocol(), at, at));
+        listeners.add(new Listener(listener.listenerName(), listener.protocol(), at, at));
         settings.putAll(listener.settings());
       }
-      settings.putAll(LocalKafkaListener.RIGHTS);
+      settings.putAll(LocalKafkaListener.ACCESS_CONTROL_SETTINGS);
     }
     settings.putAll(further);
     node = new LocalKafkaNode(1, "1@127.0.0.1:" + controller, listeners, settings);
@@ -62,7 +62,7 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
    * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafka startNew() {
-    return started(new LocalKafka(false, Map.of()), LocalKafka::start);
+    return startOrClose(new LocalKafka(false, Map.of()), LocalKafka::start);
   }
 
   /**
@@ -82,7 +82,7 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
    * @throws IllegalStateException as {@link #startNew()}
    */
   public static LocalKafka startSecured(Map<String, String> settings) {
-    return started(new LocalKafka(true, settings), LocalKafka::start);
+    return startOrClose(new LocalKafka(true, settings), LocalKafka::start);
   }
 
   @Override

@@ -34,7 +34,7 @@ public final class LocalKafkaCluster implements AutoCloseable {
     for (int i = 0; i < NODES; i++) {
       voters.add((i + 1) + "@127.0.0.1:" + controllers.get(i));
     }
-    Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.replicated(NODES));
+    Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.replicationSettings(NODES));
     settings.put("broker.session.timeout.ms", "2000");
     // A follower that hangs leaves the in-sync replicas as soon as one that is gone.
     settings.put("replica.lag.time.max.ms", "3000");
@@ -43,8 +43,8 @@ public final class LocalKafkaCluster implements AutoCloseable {
       List<Listener> listeners =
           new ArrayList<>(
               List.of(
-                  Listener.plain("PLAINTEXT", ports.get(i)),
-                  Listener.plain("CONTROLLER", controllers.get(i))));
+                  Listener.plaintext("PLAINTEXT", ports.get(i)),
+                  Listener.plaintext("CONTROLLER", controllers.get(i))));
       if (proxied) {
         int behind = FreePorts.take(1).get(0);
         proxies.add(FaultProxy.to("127.0.0.1", behind));
@@ -72,7 +72,8 @@ public final class LocalKafkaCluster implements AutoCloseable {
    * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafkaCluster startNew(Map<String, String> settings) {
-    return LocalServer.started(new LocalKafkaCluster(settings, false), LocalKafkaCluster::startAll);
+    return LocalServer.startOrClose(
+        new LocalKafkaCluster(settings, false), LocalKafkaCluster::startAll);
   }
 
   /**
@@ -80,7 +81,8 @@ public final class LocalKafkaCluster implements AutoCloseable {
    * as {@link #startNew()}.
    */
   public static LocalKafkaCluster startBehindProxies() {
-    return LocalServer.started(new LocalKafkaCluster(Map.of(), true), LocalKafkaCluster::startAll);
+    return LocalServer.startOrClose(
+        new LocalKafkaCluster(Map.of(), true), LocalKafkaCluster::startAll);
   }
 
   /**
@@ -105,35 +107,35 @@ public final class LocalKafkaCluster implements AutoCloseable {
 
   /** Kills a node (SIGKILL), and returns once it has ended. */
   public void kill(int id) {
-    node(id).process().kill();
+    nodeById(id).process().kill();
   }
 
   /** Restarts a killed node with the same data; {@link #awaitReady} waits for it. */
   public void start(int id) {
-    node(id).start();
+    nodeById(id).start();
   }
 
   /** Waits until a started node serves clients. At least two nodes must run. */
   public void awaitReady(int id) {
-    node(id).awaitReady();
+    nodeById(id).awaitReady();
   }
 
   /** Pauses a node (SIGSTOP). */
   public void pause(int id) {
-    node(id).process().pause();
+    nodeById(id).process().pause();
   }
 
   /** Resumes a paused node (SIGCONT). */
   public void resume(int id) {
-    node(id).process().resume();
+    nodeById(id).process().resume();
   }
 
   /** Whether the node's process is running. */
   public boolean runs(int id) {
-    return node(id).process().alive();
+    return nodeById(id).process().isAlive();
   }
 
-  private LocalKafkaNode node(int id) {
+  private LocalKafkaNode nodeById(int id) {
     if (id < 1 || id > NODES) {
       throw new IllegalArgumentException("Nodes are 1 to " + NODES + ", but this was " + id);
     }

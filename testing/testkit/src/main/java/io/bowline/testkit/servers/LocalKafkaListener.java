@@ -34,7 +34,7 @@ public enum LocalKafkaListener {
    * Settings for access control. Brokers, and clients on the same listener, have all permissions.
    * Of topics whose names begin with {@code managed-}, clients cannot set any option.
    */
-  static final Map<String, String> RIGHTS =
+  static final Map<String, String> ACCESS_CONTROL_SETTINGS =
       Map.of(
           "create.topic.policy.class.name",
           "io.bowline.servers.kafka.ManagedTopics",
@@ -62,17 +62,18 @@ public enum LocalKafkaListener {
   }
 
   /** The name of the listener in settings, which do not allow underscores. */
-  String listener() {
+  String listenerName() {
     return name().replace("_", "");
   }
 
   Map<String, String> settings() {
     Map<String, String> settings = new LinkedHashMap<>();
-    String prefix = "listener.name." + listener().toLowerCase(Locale.ROOT) + ".";
+    String prefix = "listener.name." + listenerName().toLowerCase(Locale.ROOT) + ".";
     if (this != SASL_CLEAR) {
       TestCertificates certificates = TestCertificates.get();
       settings.put(prefix + "ssl.keystore.type", "PKCS12");
-      settings.put(prefix + "ssl.keystore.location", identity(certificates).keyStore().toString());
+      settings.put(
+          prefix + "ssl.keystore.location", serverIdentity(certificates).keyStore().toString());
       settings.put(prefix + "ssl.keystore.password", certificates.password());
       settings.put(prefix + "ssl.key.password", certificates.password());
       settings.put(prefix + "ssl.truststore.type", "PKCS12");
@@ -95,7 +96,7 @@ public enum LocalKafkaListener {
     return settings;
   }
 
-  private Identity identity(TestCertificates certificates) {
+  private Identity serverIdentity(TestCertificates certificates) {
     return switch (this) {
       case EXPIRED -> certificates.expired();
       case UNTRUSTED -> certificates.untrusted();

@@ -17,7 +17,7 @@ import java.util.Optional;
  * BrokerServer#close} removes both. It needs about 100 MB and starts in a second.
  */
 public final class LocalMariaDb {
-  private static final Path SERVER = Path.of("/usr/sbin/mariadbd");
+  private static final Path SERVER_EXECUTABLE = Path.of("/usr/sbin/mariadbd");
 
   private LocalMariaDb() {}
 
@@ -31,31 +31,31 @@ public final class LocalMariaDb {
    * @throws IllegalStateException if MariaDB is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {
-    return startOwn(settings);
+    return startDatabase(settings);
   }
 
-  static LocalDatabase startOwn(String... settings) {
+  static LocalDatabase startDatabase(String... settings) {
     Optional<ServerRoot> mySql = ServerRoot.fromEnvironment("mysql");
     if (mySql.isPresent()) {
-      return LocalMySql.startOwn(mySql.get(), settings);
+      return LocalMySql.startDatabase(mySql.get(), settings);
     }
     ServerRoot root = ServerRoot.fromEnvironment("mariadb").orElse(ServerRoot.MACHINE);
-    if (root.equals(ServerRoot.MACHINE) && !Files.isExecutable(SERVER)) {
+    if (root.equals(ServerRoot.MACHINE) && !Files.isExecutable(SERVER_EXECUTABLE)) {
       throw MissingServer.of("MariaDB", "scripts/databases");
     }
     ServerFolder folder = root.newFolder("mariadb");
-    return LocalDatabase.startIn(folder, port -> prepare(folder, port, root, settings));
+    return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, root, settings));
   }
 
-  private static LocalDatabase.Recipe prepare(
+  private static LocalDatabase.Recipe prepareFolder(
       ServerFolder folder, int port, ServerRoot root, String... settings) {
-    Path inside = root.seenInside(folder.path());
-    folder.run("install", root.command(install(inside)), Patience.limit());
+    Path inside = root.toServerPath(folder.path());
+    folder.run("install", root.commandInRoot(installCommand(inside)), Patience.limit());
     folder.write("init.sql", "CREATE DATABASE IF NOT EXISTS bowline;\n");
     return new LocalDatabase.Recipe(
         "MariaDB " + readVersion(folder, root),
         "jdbc:mariadb://127.0.0.1:%d/bowline?user=root&sslMode=disable",
-        root.command(server(inside, port, settings)),
+        root.commandInRoot(serverCommand(inside, port, settings)),
         DatabaseProbe.MARIADB);
   }
 
@@ -63,11 +63,13 @@ public final class LocalMariaDb {
   private static String readVersion(ServerFolder folder, ServerRoot root) {
     String said =
         folder.run(
-            "version", root.command(List.of(SERVER.toString(), "--version")), Patience.limit());
+            "version",
+            root.commandInRoot(List.of(SERVER_EXECUTABLE.toString(), "--version")),
+            Patience.limit());
     return said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1");
   }
 
-  private static List<String> install(Path folder) {
+  private static List<String> installCommand(Path folder) {
     List<String> words = new ArrayList<>();
     words.addAll(
         List.of(
@@ -79,15 +81,15 @@ public final class LocalMariaDb {
             "--auth-root-authentication-method=normal",
             "--skip-test-db",
             "--skip-name-resolve"));
-    words.addAll(asRoot());
+    words.addAll(rootUserOption());
     return words;
   }
 
-  private static List<String> server(Path folder, int port, String... settings) {
+  private static List<String> serverCommand(Path folder, int port, String... settings) {
     List<String> words = new ArrayList<>();
     words.addAll(
         List.of(
-            SERVER.toString(),
+            SERVER_EXECUTABLE.toString(),
             "--no-defaults",
             "--datadir=" + folder.resolve("data"),
             "--tmpdir=" + folder,
@@ -100,12 +102,12 @@ public final class LocalMariaDb {
             "--max-connections=200",
             "--innodb-buffer-pool-size=64M",
             "--innodb-flush-log-at-trx-commit=2"));
-    words.addAll(asRoot());
+    words.addAll(rootUserOption());
     words.addAll(List.of(settings)); // added last, so that they override the defaults
     return words;
   }
 
-  private static List<String> asRoot() {
+  private static List<String> rootUserOption() {
     return "root".equals(System.getProperty("user.name")) ? List.of("--user=root") : List.of();
   }
 }

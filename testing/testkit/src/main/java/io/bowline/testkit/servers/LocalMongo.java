@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  * mongodb-driver-sync} on the class path. Not thread-safe.
  */
 public final class LocalMongo implements BrokerServer {
-  private static final String SET = "bowline";
+  private static final String REPLICA_SET_NAME = "bowline";
 
   private final ServerFolder folder = ServerFolder.create("mongodb");
   private final List<String> members = new ArrayList<>();
@@ -37,7 +37,7 @@ public final class LocalMongo implements BrokerServer {
   private String version = "";
 
   /** The node that was killed or paused last. */
-  private int hit;
+  private int faultedNodeIndex;
 
   private LocalMongo(boolean replicated) {
     this.replicated = replicated;
@@ -45,10 +45,10 @@ public final class LocalMongo implements BrokerServer {
 
   /** Whether this machine has the server. */
   public static boolean isInstalled() {
-    return program().isPresent();
+    return findExecutable().isPresent();
   }
 
-  private static Optional<Path> program() {
+  private static Optional<Path> findExecutable() {
     String cache =
         System.getenv().getOrDefault("XDG_CACHE_HOME", System.getProperty("user.home") + "/.cache");
     return Stream.concat(
@@ -82,7 +82,7 @@ public final class LocalMongo implements BrokerServer {
       throw new IllegalArgumentException(
           "A replica set for tests has 1 or 3 nodes, but it was " + nodes);
     }
-    return LocalServer.started(new LocalMongo(true), set -> set.launch(nodes));
+    return LocalServer.startOrClose(new LocalMongo(true), set -> set.startNodes(nodes));
   }
 
   /**
@@ -91,36 +91,39 @@ public final class LocalMongo implements BrokerServer {
    * @throws IllegalStateException if MongoDB is not installed, or does not serve clients in time
    */
   public static LocalMongo startStandalone() {
-    return LocalServer.started(new LocalMongo(false), server -> server.launch(1));
+    return LocalServer.startOrClose(new LocalMongo(false), server -> server.startNodes(1));
   }
 
-  private void launch(int count) {
-    Path program = program().orElseThrow(() -> MissingServer.of("MongoDB", "scripts/mongodb"));
+  private void startNodes(int count) {
+    Path program =
+        findExecutable().orElseThrow(() -> MissingServer.of("MongoDB", "scripts/mongodb"));
     version =
         folder
             .run("version", List.of(program.toString(), "--version"), Patience.limit())
             .replaceFirst("(?s).*?version v([\\d.]+).*", "$1");
     for (int port : FreePorts.take(count)) {
       members.add("127.0.0.1:" + port);
-      nodes.add(folder.process("node-" + port, command(program, port), ServerFolder.ENVIRONMENT));
+      nodes.add(
+          folder.newProcess(
+              "node-" + port, prepareNodeCommand(program, port), ServerFolder.MINIMAL_ENVIRONMENT));
     }
     nodes.forEach(ServerProcess::start);
     for (int i = 0; i < count; i++) {
       String member = members.get(i);
-      nodes.get(i).awaitReady(() -> MongoCommands.answers(member), Patience.limit());
+      nodes.get(i).awaitReady(() -> MongoCommands.isReachable(member), Patience.limit());
     }
     if (replicated) {
-      nodes.get(0).awaitReady(this::initiated, Patience.limit());
-      primary();
+      nodes.get(0).awaitReady(this::tryInitiateReplicaSet, Patience.limit());
+      awaitPrimary();
     }
   }
 
-  private boolean initiated() {
-    MongoCommands.initiate(members.get(0), SET, members);
+  private boolean tryInitiateReplicaSet() {
+    MongoCommands.initiateReplicaSet(members.get(0), REPLICA_SET_NAME, members);
     return members.stream().allMatch(MongoCommands::isMember);
   }
 
-  private List<String> command(Path program, int port) {
+  private List<String> prepareNodeCommand(Path program, int port) {
     Path data = folder.path().resolve("data-" + port);
     try {
       Files.createDirectory(data);
@@ -139,20 +142,20 @@ public final class LocalMongo implements BrokerServer {
     words.addAll(List.of("--dbpath", data.toString(), "--wiredTigerCacheSizeGB", "0.5", "--quiet"));
     words.addAll(List.of("--setParameter", "diagnosticDataCollectionEnabled=false"));
     if (replicated) {
-      words.addAll(List.of("--replSet", SET, "--oplogSize", "1024"));
+      words.addAll(List.of("--replSet", REPLICA_SET_NAME, "--oplogSize", "1024"));
     }
     return words;
   }
 
   /** Waits until there is a primary, and returns its index. */
-  private int primary() {
+  private int awaitPrimary() {
     AtomicInteger found = new AtomicInteger();
     Patience.until(
         "MongoDB has a primary",
         () -> {
           found.set(
               IntStream.range(0, nodes.size())
-                  .filter(i -> nodes.get(i).alive() && MongoCommands.isPrimary(members.get(i)))
+                  .filter(i -> nodes.get(i).isAlive() && MongoCommands.isPrimary(members.get(i)))
                   .findFirst()
                   .orElse(-1));
           return found.get() >= 0;
@@ -165,7 +168,7 @@ public final class LocalMongo implements BrokerServer {
     return "mongodb://"
         + String.join(",", members)
         + "/bowline"
-        + (replicated ? "?replicaSet=" + SET : "");
+        + (replicated ? "?replicaSet=" + REPLICA_SET_NAME : "");
   }
 
   @Override
@@ -182,26 +185,28 @@ public final class LocalMongo implements BrokerServer {
 
   @Override
   public void kill() {
-    hit = primary();
-    nodes.get(hit).kill();
+    faultedNodeIndex = awaitPrimary();
+    nodes.get(faultedNodeIndex).kill();
   }
 
   @Override
   public void start() {
-    nodes.get(hit).start();
-    nodes.get(hit).awaitReady(() -> MongoCommands.isMember(members.get(hit)), Patience.limit());
-    primary();
+    nodes.get(faultedNodeIndex).start();
+    nodes
+        .get(faultedNodeIndex)
+        .awaitReady(() -> MongoCommands.isMember(members.get(faultedNodeIndex)), Patience.limit());
+    awaitPrimary();
   }
 
   @Override
   public void pause() {
-    hit = primary();
-    nodes.get(hit).pause();
+    faultedNodeIndex = awaitPrimary();
+    nodes.get(faultedNodeIndex).pause();
   }
 
   @Override
   public void resume() {
-    nodes.get(hit).resume();
+    nodes.get(faultedNodeIndex).resume();
   }
 
   @Override

@@ -10,26 +10,26 @@ import java.util.List;
 
 /** MySQL in a Debian folder, started by {@link LocalMariaDb} instead of a MariaDB. */
 final class LocalMySql {
-  private static final String SERVER = "/usr/sbin/mysqld";
+  private static final String SERVER_EXECUTABLE = "/usr/sbin/mysqld";
 
   /** With this option, data survives a kill but not a power failure. */
   private static final String NO_WAIT_FOR_DISK = "--innodb-flush-method=nosync";
 
   private LocalMySql() {}
 
-  static LocalDatabase startOwn(ServerRoot root, String... settings) {
+  static LocalDatabase startDatabase(ServerRoot root, String... settings) {
     ServerFolder folder = root.newFolder("mysql");
-    return LocalDatabase.startIn(folder, port -> prepare(folder, port, root, settings));
+    return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, root, settings));
   }
 
-  private static LocalDatabase.Recipe prepare(
+  private static LocalDatabase.Recipe prepareFolder(
       ServerFolder folder, int port, ServerRoot root, String... settings) {
-    String inside = root.seenInside(folder.path()).toString();
+    String inside = root.toServerPath(folder.path()).toString();
     folder.run(
         "install",
-        root.command(
+        root.commandInRoot(
             List.of(
-                SERVER,
+                SERVER_EXECUTABLE,
                 "--no-defaults",
                 "--initialize-insecure",
                 "--user=root",
@@ -46,20 +46,23 @@ final class LocalMySql {
         GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION;
         """);
     String said =
-        folder.run("version", root.command(List.of(SERVER, "--version")), Patience.limit());
+        folder.run(
+            "version",
+            root.commandInRoot(List.of(SERVER_EXECUTABLE, "--version")),
+            Patience.limit());
     return new LocalDatabase.Recipe(
         "MySQL " + said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1"),
         "jdbc:mysql://127.0.0.1:%d/bowline?user=root&sslMode=DISABLED"
             + "&allowPublicKeyRetrieval=true",
-        root.command(server(inside, port, settings)),
+        root.commandInRoot(serverCommand(inside, port, settings)),
         DatabaseProbe.MARIADB);
   }
 
-  private static List<String> server(String folder, int port, String... settings) {
+  private static List<String> serverCommand(String folder, int port, String... settings) {
     List<String> words = new ArrayList<>();
     words.addAll(
         List.of(
-            SERVER,
+            SERVER_EXECUTABLE,
             "--no-defaults",
             "--user=root",
             "--datadir=" + folder + "/data",

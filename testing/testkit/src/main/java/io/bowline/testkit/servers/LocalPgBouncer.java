@@ -48,10 +48,10 @@ public final class LocalPgBouncer {
       throw MissingServer.of("PgBouncer", "scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("pgbouncer");
-    return LocalDatabase.startIn(folder, port -> prepare(folder, port, target, settings));
+    return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, target, settings));
   }
 
-  private static LocalDatabase.Recipe prepare(
+  private static LocalDatabase.Recipe prepareFolder(
       ServerFolder folder, int port, int target, String... settings) {
     // PgBouncer refuses root.
     String user = LocalPostgres.isRoot() ? "user = postgres\n" : "";

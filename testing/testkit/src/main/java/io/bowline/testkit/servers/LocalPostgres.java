@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * BrokerServer#close} removes both. It needs about 50 MB and starts in a second.
  */
 public final class LocalPostgres {
-  private static final Path VERSIONS = Path.of("/usr/lib/postgresql");
+  private static final Path VERSIONS_FOLDER = Path.of("/usr/lib/postgresql");
 
   private LocalPostgres() {}
 
@@ -36,25 +36,26 @@ public final class LocalPostgres {
    * @throws IllegalStateException if PostgreSQL is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {
-    return startOwn(settings);
+    return startDatabase(settings);
   }
 
-  static LocalDatabase startOwn(String... settings) {
-    return startOwn(data -> initdb(installed(), data), settings);
+  static LocalDatabase startDatabase(String... settings) {
+    return startDatabase(data -> initdbCommand(installationFolder(), data), settings);
   }
 
   /** Starts a server whose data folder is filled by this command. */
-  static LocalDatabase startOwn(Function<Path, List<String>> fill, String... settings) {
+  static LocalDatabase startDatabase(Function<Path, List<String>> fill, String... settings) {
     ServerFolder folder = ServerFolder.create("postgres");
-    return LocalDatabase.startIn(folder, port -> prepare(folder, port, fill, settings));
+    return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, fill, settings));
   }
 
-  static Path installed() {
+  static Path installationFolder() {
     String chosen = System.getenv("BOWLINE_POSTGRESQL");
     if (chosen != null && !chosen.isEmpty()) {
       return Path.of(chosen).toAbsolutePath();
     }
-    return newest().orElseThrow(() -> MissingServer.of("PostgreSQL", "scripts/databases"));
+    return findNewestInstallation()
+        .orElseThrow(() -> MissingServer.of("PostgreSQL", "scripts/databases"));
   }
 
   /**
@@ -70,33 +71,33 @@ public final class LocalPostgres {
     return URI.create(server.address().substring("jdbc:".length()));
   }
 
-  private static LocalDatabase.Recipe prepare(
+  private static LocalDatabase.Recipe prepareFolder(
       ServerFolder folder, int port, Function<Path, List<String>> fill, String... settings) {
-    Path installed = installed();
-    Path data = dataFolder(folder);
-    folder.run("initdb", as(fill.apply(data)), Patience.limit());
+    Path installed = installationFolder();
+    Path data = createDataFolder(folder);
+    folder.run("initdb", asServerUser(fill.apply(data)), Patience.limit());
     return new LocalDatabase.Recipe(
         "PostgreSQL " + installed.getFileName(),
         "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres",
-        as(server(installed, data, port, settings)),
+        asServerUser(serverCommand(installed, data, port, settings)),
         DatabaseProbe.POSTGRES);
   }
 
   /** The programs of the newest version. */
-  private static Optional<Path> newest() {
-    if (!Files.isDirectory(VERSIONS)) {
+  private static Optional<Path> findNewestInstallation() {
+    if (!Files.isDirectory(VERSIONS_FOLDER)) {
       return Optional.empty();
     }
-    try (Stream<Path> versions = Files.list(VERSIONS)) {
+    try (Stream<Path> versions = Files.list(VERSIONS_FOLDER)) {
       return versions
           .filter(version -> Files.isExecutable(version.resolve("bin/postgres")))
-          .max((one, other) -> Integer.compare(number(one), number(other)));
+          .max((one, other) -> Integer.compare(majorVersion(one), majorVersion(other)));
     } catch (IOException e) {
-      throw new UncheckedIOException("Cannot list " + VERSIONS, e);
+      throw new UncheckedIOException("Cannot list " + VERSIONS_FOLDER, e);
     }
   }
 
-  private static int number(Path version) {
+  private static int majorVersion(Path version) {
     String name = version.getFileName().toString();
     return name.matches("\\d+") ? Integer.parseInt(name) : 0;
   }
@@ -105,13 +106,13 @@ public final class LocalPostgres {
    * A data folder that belongs to the user who runs the server; that user can also access its
    * parent.
    */
-  private static Path dataFolder(ServerFolder folder) {
+  private static Path createDataFolder(ServerFolder folder) {
     Path data = folder.path().resolve("data");
     try {
       Files.createDirectory(
           data, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
       if (isRoot()) {
-        folder.letPass();
+        folder.allowTraversalByOthers();
         Files.setOwner(
             data,
             data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("postgres"));
@@ -130,7 +131,7 @@ public final class LocalPostgres {
    * Makes a command run as the user postgres if this JVM runs as root, because PostgreSQL refuses
    * to run as root.
    */
-  static List<String> as(List<String> command) {
+  static List<String> asServerUser(List<String> command) {
     List<String> words = new ArrayList<>();
     if (isRoot()) {
       words.addAll(
@@ -140,7 +141,7 @@ public final class LocalPostgres {
     return words;
   }
 
-  private static List<String> initdb(Path installed, Path data) {
+  private static List<String> initdbCommand(Path installed, Path data) {
     return List.of(
         installed.resolve("bin/initdb").toString(),
         "-D",
@@ -154,7 +155,8 @@ public final class LocalPostgres {
         "--no-sync");
   }
 
-  private static List<String> server(Path installed, Path data, int port, String... settings) {
+  private static List<String> serverCommand(
+      Path installed, Path data, int port, String... settings) {
     List<String> words = new ArrayList<>();
     words.addAll(List.of(installed.resolve("bin/postgres").toString(), "-D", data.toString()));
     words.addAll(List.of("-p", "" + port));

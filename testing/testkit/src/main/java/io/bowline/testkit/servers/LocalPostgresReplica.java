@@ -33,16 +33,17 @@ public final class LocalPostgresReplica implements AutoCloseable {
     FaultProxy replication = FaultProxy.to(endpoint.getHost(), endpoint.getPort());
     try {
       return new LocalPostgresReplica(
-          LocalPostgres.startOwn(data -> copy(replication.port(), data)), replication);
+          LocalPostgres.startDatabase(data -> baseBackupCommand(replication.port(), data)),
+          replication);
     } catch (RuntimeException failure) {
       replication.close();
       throw failure;
     }
   }
 
-  private static List<String> copy(int port, Path data) {
+  private static List<String> baseBackupCommand(int port, Path data) {
     return List.of(
-        program("pg_basebackup"),
+        executablePath("pg_basebackup"),
         "--pgdata=" + data,
         "--host=127.0.0.1",
         "--port=" + port,
@@ -53,8 +54,8 @@ public final class LocalPostgresReplica implements AutoCloseable {
         "--no-sync");
   }
 
-  private static String program(String name) {
-    return LocalPostgres.installed().resolve("bin").resolve(name).toString();
+  private static String executablePath(String name) {
+    return LocalPostgres.installationFolder().resolve("bin").resolve(name).toString();
   }
 
   /** The replica's own server, with its address. */
@@ -79,11 +80,11 @@ public final class LocalPostgresReplica implements AutoCloseable {
     ServerFolder folder = server.folder();
     List<String> command =
         List.of(
-            program("pg_ctl"),
+            executablePath("pg_ctl"),
             "promote",
             "--pgdata=" + folder.path().resolve("data"),
             "--timeout=" + Patience.limit().toSeconds());
-    folder.run("promote", LocalPostgres.as(command), Patience.limit());
+    folder.run("promote", LocalPostgres.asServerUser(command), Patience.limit());
   }
 
   /** Ends the replica and deletes its data. The primary keeps running. */

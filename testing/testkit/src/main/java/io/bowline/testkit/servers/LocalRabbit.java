@@ -31,7 +31,7 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
     folder = installation.root().newFolder("rabbitmq");
     node = new LocalRabbitNode(installation.root(), folder, setup);
     server = node.server();
-    health = new RabbitHealth(node.management(), node.amqpPort());
+    health = new RabbitHealth(node.managementUri(), node.amqpPort());
     proxy = FaultProxy.to("127.0.0.1", node.amqpPort());
   }
 
@@ -61,8 +61,9 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
 
   private static LocalRabbit startNew(
       Optional<LocalRabbitInstallation> installation, LocalRabbitSetup setup) {
-    return started(
-        new LocalRabbit(installation.orElseThrow(LocalRabbitInstallation::missing), setup),
+    return startOrClose(
+        new LocalRabbit(
+            installation.orElseThrow(LocalRabbitInstallation::notInstalledError), setup),
         rabbit -> {
           rabbit.node.startEpmd();
           rabbit.start();
@@ -72,18 +73,18 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
   /** {@code rabbitmq://guest:guest@127.0.0.1:<port>?management=http://127.0.0.1:<port>}. */
   @Override
   public String address() {
-    return address(node.amqpPort());
+    return addressWithPort(node.amqpPort());
   }
 
-  private String address(int amqpPort) {
+  private String addressWithPort(int amqpPort) {
     return "rabbitmq://guest:guest@127.0.0.1:%d?management=%s"
-        .formatted(amqpPort, node.management());
+        .formatted(amqpPort, node.managementUri());
   }
 
   /** Access through a proxy for AMQP, but not for the management API. */
   @Override
   public Optional<Proxied> proxied() {
-    return Optional.of(new Proxied(address(proxy.port()), proxy));
+    return Optional.of(new Proxied(addressWithPort(proxy.port()), proxy));
   }
 
   /**
@@ -104,12 +105,12 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
    * @throws IllegalStateException if it fails, with its output
    */
   public void control(String... order) {
-    node.control(order);
+    node.runRabbitmqctl(order);
   }
 
   /** The address of the management API, for the user guest with the password guest. */
   public URI management() {
-    return node.management();
+    return node.managementUri();
   }
 
   @Override
@@ -120,7 +121,7 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
   @Override
   public void start() {
     server.start();
-    server.awaitReady(health::serves, Patience.limit());
+    server.awaitReady(health::isServing, Patience.limit());
   }
 
   @Override
@@ -134,8 +135,8 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
     return server;
   }
 
-  boolean healthy() {
-    return health.serves();
+  boolean isHealthy() {
+    return health.isServing();
   }
 
   ServerFolder folder() {

@@ -33,17 +33,17 @@ public final class LocalRabbitCluster implements AutoCloseable {
         IntStream.rangeClosed(1, NODES)
             .mapToObj(id -> new LocalRabbitNode.Peer("bowline" + id, epmd))
             .toList();
-    LocalRabbitSetup setup = together(peers);
+    LocalRabbitSetup setup = clusterSetup(peers);
     for (LocalRabbitNode.Peer peer : peers) {
       ServerFolder folder = installation.root().newFolder("rabbitmq");
       folders.add(folder);
       LocalRabbitNode node = new LocalRabbitNode(installation.root(), folder, setup, peer);
       nodes.add(node);
-      health.add(new RabbitHealth(node.management(), node.amqpPort()));
+      health.add(new RabbitHealth(node.managementUri(), node.amqpPort()));
     }
   }
 
-  private static LocalRabbitSetup together(List<LocalRabbitNode.Peer> peers) {
+  private static LocalRabbitSetup clusterSetup(List<LocalRabbitNode.Peer> peers) {
     LocalRabbitSetup setup =
         LocalRabbitSetup.plain()
             .setting("cluster_partition_handling = pause_minority")
@@ -52,7 +52,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
       setup =
           setup.setting(
               "cluster_formation.classic_config.nodes.%d = %s"
-                  .formatted(i + 1, peers.get(i).node()));
+                  .formatted(i + 1, peers.get(i).erlangNodeName()));
     }
     return setup;
   }
@@ -65,8 +65,9 @@ public final class LocalRabbitCluster implements AutoCloseable {
    */
   public static LocalRabbitCluster startNewest() {
     LocalRabbitInstallation installation =
-        LocalRabbitInstallation.newest().orElseThrow(LocalRabbitInstallation::missing);
-    return LocalServer.started(new LocalRabbitCluster(installation), LocalRabbitCluster::startAll);
+        LocalRabbitInstallation.newest().orElseThrow(LocalRabbitInstallation::notInstalledError);
+    return LocalServer.startOrClose(
+        new LocalRabbitCluster(installation), LocalRabbitCluster::startAll);
   }
 
   private void startAll() {
@@ -81,7 +82,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
         .map(node -> "127.0.0.1:" + node.amqpPort())
         .collect(
             Collectors.joining(
-                ",", "rabbitmq://guest:guest@", "?management=" + nodes.get(0).management()));
+                ",", "rabbitmq://guest:guest@", "?management=" + nodes.get(0).managementUri()));
   }
 
   /** The version of the servers, such as {@code 4.0.5}. */
@@ -96,31 +97,33 @@ public final class LocalRabbitCluster implements AutoCloseable {
 
   /** Kills a node (SIGKILL), and returns once it has ended. */
   public void kill(int id) {
-    node(id).server().kill();
+    nodeById(id).server().kill();
   }
 
   /** Restarts a killed node with the same data; {@link #awaitReady} waits for it. */
   public void start(int id) {
-    node(id).server().start();
+    nodeById(id).server().start();
   }
 
   /** Waits until a started node serves clients and is connected to the other two. */
   public void awaitReady(int id) {
     RabbitHealth one = health.get(id - 1);
-    node(id).server().awaitReady(() -> one.serves() && one.running() == NODES, Patience.limit());
+    nodeById(id)
+        .server()
+        .awaitReady(() -> one.isServing() && one.countRunningNodes() == NODES, Patience.limit());
   }
 
   /** Pauses a node (SIGSTOP). */
   public void pause(int id) {
-    node(id).server().pause();
+    nodeById(id).server().pause();
   }
 
   /** Resumes a paused node (SIGCONT). */
   public void resume(int id) {
-    node(id).server().resume();
+    nodeById(id).server().resume();
   }
 
-  private LocalRabbitNode node(int id) {
+  private LocalRabbitNode nodeById(int id) {
     if (id < 1 || id > NODES) {
       throw new IllegalArgumentException("Nodes are 1 to " + NODES + ", but this was " + id);
     }

@@ -21,9 +21,10 @@ import java.util.Map;
 
 /** The ports, files, environment and processes of one local RabbitMQ node. */
 final class LocalRabbitNode {
-  private static final String CONTROL = "/usr/lib/rabbitmq/bin/rabbitmqctl";
+  private static final String RABBITMQCTL = "/usr/lib/rabbitmq/bin/rabbitmqctl";
 
-  private static final String LOOPBACK = "-kernel inet_dist_use_interface {127,0,0,1}";
+  private static final String ERLANG_LOOPBACK_OPTION =
+      "-kernel inet_dist_use_interface {127,0,0,1}";
 
   /**
    * Limits the log of quorum queues, which is also kept in memory. With the default limit the node
@@ -64,7 +65,7 @@ final class LocalRabbitNode {
   /** Identifies the nodes of a cluster: each has its own name, and all use one epmd. */
   record Peer(String name, int epmdPort) {
     /** The Erlang name of the node. */
-    String node() {
+    String erlangNodeName() {
       return name + "@localhost";
     }
   }
@@ -86,14 +87,15 @@ final class LocalRabbitNode {
     writeFiles(setup);
     // The folder ends its processes in this order; a node without its epmd would start another.
     server =
-        folder.process(
+        folder.newProcess(
             "rabbitmq",
-            root.command(List.of("/usr/lib/rabbitmq/bin/rabbitmq-server")),
-            environment());
+            root.commandInRoot(List.of("/usr/lib/rabbitmq/bin/rabbitmq-server")),
+            nodeEnvironment());
     epmd =
-        folder.process(
+        folder.newProcess(
             "epmd",
-            root.command(List.of("epmd", "-port", "" + self.epmdPort, "-address", "127.0.0.1")),
+            root.commandInRoot(
+                List.of("epmd", "-port", "" + self.epmdPort, "-address", "127.0.0.1")),
             shellEnvironment());
   }
 
@@ -105,7 +107,7 @@ final class LocalRabbitNode {
     return tlsPort;
   }
 
-  URI management() {
+  URI managementUri() {
     return URI.create("http://127.0.0.1:" + managementPort);
   }
 
@@ -116,10 +118,10 @@ final class LocalRabbitNode {
   /** Starts an epmd, because otherwise the node would start one that outlives it. */
   void startEpmd() {
     epmd.start();
-    epmd.awaitReady(this::epmdListens, Patience.limit());
+    epmd.awaitReady(this::isEpmdListening, Patience.limit());
   }
 
-  private boolean epmdListens() {
+  private boolean isEpmdListening() {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), self.epmdPort));
       return true;
@@ -129,25 +131,30 @@ final class LocalRabbitNode {
   }
 
   /** Runs rabbitmqctl for this node; its output is in the folder's {@code control.log}. */
-  void control(String... order) {
-    List<String> words = new ArrayList<>(List.of(CONTROL, "-n", self.node()));
-    words.addAll(List.of(order));
-    ServerProcess control = folder.process("control", root.command(words), environment());
+  void runRabbitmqctl(String... arguments) {
+    List<String> words = new ArrayList<>(List.of(RABBITMQCTL, "-n", self.erlangNodeName()));
+    words.addAll(List.of(arguments));
+    ServerProcess control =
+        folder.newProcess("control", root.commandInRoot(words), nodeEnvironment());
     control.start();
     control.awaitEnd(Patience.limit());
   }
 
   private void writeFiles(LocalRabbitSetup setup) {
     folder.write("env.conf", "");
-    folder.write("enabled_plugins", setup.plugins());
+    folder.write("enabled_plugins", setup.formatPlugins());
     setup.writeFiles(folder);
     String tls =
         setup.hasTls()
             ? TLS_SETTINGS.formatted(
-                tlsPort, inside("ca.pem"), inside("server.pem"), inside("server.key"))
+                tlsPort,
+                pathSeenByServer("ca.pem"),
+                pathSeenByServer("server.pem"),
+                pathSeenByServer("server.key"))
             : "";
     folder.write(
-        "rabbitmq.conf", SETTINGS.formatted(amqpPort, managementPort) + tls + setup.lines());
+        "rabbitmq.conf",
+        SETTINGS.formatted(amqpPort, managementPort) + tls + setup.formatSettings());
     Path cookie = folder.write(".erlang.cookie", "BOWLINE");
     try {
       // Erlang refuses a cookie that others may read.
@@ -157,21 +164,21 @@ final class LocalRabbitNode {
     }
   }
 
-  private Map<String, String> environment() {
+  private Map<String, String> nodeEnvironment() {
     Map<String, String> all = new HashMap<>(shellEnvironment());
     // Exec instead of fork: the process we started is then the server itself.
     all.put("RUNNING_UNDER_SYSTEMD", "true");
-    all.put("RABBITMQ_NODENAME", self.node());
-    all.put("RABBITMQ_BASE", inside("."));
-    all.put("RABBITMQ_CONF_ENV_FILE", inside("env.conf"));
-    all.put("RABBITMQ_CONFIG_FILE", inside("rabbitmq.conf"));
-    all.put("RABBITMQ_ADVANCED_CONFIG_FILE", inside("advanced.config"));
-    all.put("RABBITMQ_ENABLED_PLUGINS_FILE", inside("enabled_plugins"));
-    all.put("RABBITMQ_MNESIA_BASE", inside("mnesia"));
-    all.put("RABBITMQ_LOG_BASE", inside("log"));
-    all.put("RABBITMQ_SCHEMA_DIR", inside("schema"));
-    all.put("RABBITMQ_GENERATED_CONFIG_DIR", inside("generated"));
-    all.put("RABBITMQ_PID_FILE", inside("pid"));
+    all.put("RABBITMQ_NODENAME", self.erlangNodeName());
+    all.put("RABBITMQ_BASE", pathSeenByServer("."));
+    all.put("RABBITMQ_CONF_ENV_FILE", pathSeenByServer("env.conf"));
+    all.put("RABBITMQ_CONFIG_FILE", pathSeenByServer("rabbitmq.conf"));
+    all.put("RABBITMQ_ADVANCED_CONFIG_FILE", pathSeenByServer("advanced.config"));
+    all.put("RABBITMQ_ENABLED_PLUGINS_FILE", pathSeenByServer("enabled_plugins"));
+    all.put("RABBITMQ_MNESIA_BASE", pathSeenByServer("mnesia"));
+    all.put("RABBITMQ_LOG_BASE", pathSeenByServer("log"));
+    all.put("RABBITMQ_SCHEMA_DIR", pathSeenByServer("schema"));
+    all.put("RABBITMQ_GENERATED_CONFIG_DIR", pathSeenByServer("generated"));
+    all.put("RABBITMQ_PID_FILE", pathSeenByServer("pid"));
     all.put("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1");
     all.put("RABBITMQ_NODE_PORT", "" + amqpPort);
     // The default distribution port is the AMQP port + 20000, which may be in use.
@@ -179,19 +186,20 @@ final class LocalRabbitNode {
     all.put("ERL_EPMD_PORT", "" + self.epmdPort);
     all.put("ERL_EPMD_ADDRESS", "127.0.0.1");
     // While it runs, rabbitmqctl is an Erlang node with a port of its own.
-    all.put("RABBITMQ_CTL_ERL_ARGS", LOOPBACK);
+    all.put("RABBITMQ_CTL_ERL_ARGS", ERLANG_LOOPBACK_OPTION);
     // Idle schedulers sleep at once: spinning takes processor time from the tests.
     all.put(
         "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS",
-        LOOPBACK + " +S 2:2 +A 16 +sbwt none +sbwtdcpu none +sbwtdio none");
+        ERLANG_LOOPBACK_OPTION + " +S 2:2 +A 16 +sbwt none +sbwtdcpu none +sbwtdio none");
     return all;
   }
 
   private Map<String, String> shellEnvironment() {
-    return Map.of("PATH", "/usr/bin:/bin:/usr/sbin:/sbin", "LANG", "C.UTF-8", "HOME", inside("."));
+    return Map.of(
+        "PATH", "/usr/bin:/bin:/usr/sbin:/sbin", "LANG", "C.UTF-8", "HOME", pathSeenByServer("."));
   }
 
-  private String inside(String file) {
-    return root.seenInside(folder.path().resolve(file).normalize()).toString();
+  private String pathSeenByServer(String file) {
+    return root.toServerPath(folder.path().resolve(file).normalize()).toString();
   }
 }

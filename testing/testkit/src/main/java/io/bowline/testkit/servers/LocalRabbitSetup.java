@@ -37,7 +37,7 @@ public final class LocalRabbitSetup {
 
   /** Adds a line to rabbitmq.conf. */
   public LocalRabbitSetup setting(String line) {
-    return new LocalRabbitSetup(with(settings, line), plugins, files, tls);
+    return new LocalRabbitSetup(withElement(settings, line), plugins, files, tls);
   }
 
   /**
@@ -67,10 +67,10 @@ public final class LocalRabbitSetup {
 
   /** Enables a plugin that comes with RabbitMQ. */
   public LocalRabbitSetup plugin(String name) {
-    return new LocalRabbitSetup(settings, with(plugins, name), files, tls);
+    return new LocalRabbitSetup(settings, withElement(plugins, name), files, tls);
   }
 
-  private static List<String> with(List<String> some, String another) {
+  private static List<String> withElement(List<String> some, String another) {
     List<String> more = new ArrayList<>(some);
     more.add(another);
     return more;
@@ -81,12 +81,12 @@ public final class LocalRabbitSetup {
   }
 
   /** The content of enabled_plugins. */
-  String plugins() {
+  String formatPlugins() {
     return "[" + String.join(",", plugins) + "].\n";
   }
 
   /** The lines of rabbitmq.conf that follow those which every node has. */
-  String lines() {
+  String formatSettings() {
     return String.join("\n", settings) + "\n";
   }
 

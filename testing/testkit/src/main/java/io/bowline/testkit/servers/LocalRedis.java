@@ -18,7 +18,7 @@ import java.util.function.BiFunction;
  * it answers.
  */
 public final class LocalRedis {
-  private static final Path SERVER = Path.of("/usr/bin/redis-server");
+  private static final Path SERVER_EXECUTABLE = Path.of("/usr/bin/redis-server");
 
   private LocalRedis() {}
 
@@ -30,12 +30,14 @@ public final class LocalRedis {
    * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
   public static BrokerServer startNew(String... settings) {
-    return startOwn(settings);
+    return startDatabase(settings);
   }
 
-  static LocalDatabase startOwn(String... settings) {
-    return start(
-        "Redis", "redis://127.0.0.1:%d", (folder, port) -> server(folder.path(), port, settings));
+  static LocalDatabase startDatabase(String... settings) {
+    return startProcess(
+        "Redis",
+        "redis://127.0.0.1:%d",
+        (folder, port) -> serverCommand(folder.path(), port, settings));
   }
 
   /**
@@ -52,15 +54,15 @@ public final class LocalRedis {
 
   static BrokerServer startSentinel(String name, int port, int quorum, Duration downAfter) {
     String address = "redis-sentinel://127.0.0.1:%d#" + name;
-    return start(
+    return startProcess(
         "Redis Sentinel",
         address,
-        (folder, own) -> sentinel(folder, own, name, port, quorum, downAfter));
+        (folder, own) -> prepareSentinelCommand(folder, own, name, port, quorum, downAfter));
   }
 
-  private static LocalDatabase start(
+  private static LocalDatabase startProcess(
       String what, String address, BiFunction<ServerFolder, Integer, List<String>> command) {
-    if (!Files.isExecutable(SERVER)) {
+    if (!Files.isExecutable(SERVER_EXECUTABLE)) {
       throw MissingServer.of("Redis", "scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("redis");
@@ -68,21 +70,22 @@ public final class LocalRedis {
         folder,
         port ->
             new LocalDatabase.Recipe(
-                what + " " + version(folder),
+                what + " " + readVersion(folder),
                 address,
                 command.apply(folder, port),
                 DatabaseProbe.REDIS));
   }
 
   /** Reads a line such as {@code Redis server v=7.0.15 sha=…}. */
-  private static String version(ServerFolder folder) {
-    String said = folder.run("version", List.of(SERVER.toString(), "--version"), Patience.limit());
+  private static String readVersion(ServerFolder folder) {
+    String said =
+        folder.run("version", List.of(SERVER_EXECUTABLE.toString(), "--version"), Patience.limit());
     return said.replaceFirst("(?s).*v=([\\d.]+).*", "$1");
   }
 
-  private static List<String> server(Path folder, int port, String... settings) {
+  private static List<String> serverCommand(Path folder, int port, String... settings) {
     List<String> words = new ArrayList<>();
-    words.addAll(List.of(SERVER.toString(), "--port", "" + port, "--bind", "127.0.0.1"));
+    words.addAll(List.of(SERVER_EXECUTABLE.toString(), "--port", "" + port, "--bind", "127.0.0.1"));
     words.addAll(List.of("--dir", folder.toString(), "--save", "", "--daemonize", "no"));
     words.addAll(List.of("--appendonly", "yes", "--appendfsync", "always"));
     words.addAll(List.of(settings));
@@ -90,7 +93,7 @@ public final class LocalRedis {
   }
 
   /** A sentinel writes its state into its settings file, so each one gets a copy. */
-  private static List<String> sentinel(
+  private static List<String> prepareSentinelCommand(
       ServerFolder folder, int port, String name, int watched, int quorum, Duration downAfter) {
     String settings =
         """
@@ -105,6 +108,6 @@ public final class LocalRedis {
         folder.write(
             "sentinel.conf",
             settings.formatted(name, port, watched, folder.path(), quorum, downAfter.toMillis()));
-    return List.of(SERVER.toString(), file.toString(), "--sentinel");
+    return List.of(SERVER_EXECUTABLE.toString(), file.toString(), "--sentinel");
   }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import static io.bowline.testkit.servers.RedisNodes.ask;
-import static io.bowline.testkit.servers.RedisNodes.await;
 import static io.bowline.testkit.servers.RedisNodes.port;
+import static io.bowline.testkit.servers.RedisNodes.repeatUntilAnswerHas;
+import static io.bowline.testkit.servers.RedisNodes.sendCommand;
 
 import io.bowline.testkit.Patience;
 import java.time.Duration;
@@ -40,33 +40,35 @@ public final class LocalRedisCluster implements AutoCloseable {
    * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
   public static LocalRedisCluster startNew() {
-    return LocalServer.started(new LocalRedisCluster(), LocalRedisCluster::startAll);
+    return LocalServer.startOrClose(new LocalRedisCluster(), LocalRedisCluster::startAll);
   }
 
   private void startAll() {
     for (int bus : FreePorts.take(2 * SHARDS)) {
       BrokerServer node = processes.start("--cluster-enabled", "yes", "--cluster-port", "" + bus);
-      await(node, "CLUSTER SET-CONFIG-EPOCH " + (nodes.size() + 1), "+OK");
+      repeatUntilAnswerHas(node, "CLUSTER SET-CONFIG-EPOCH " + (nodes.size() + 1), "+OK");
       int shard = nodes.size();
       if (shard < SHARDS) {
-        await(
+        repeatUntilAnswerHas(
             node,
             "CLUSTER ADDSLOTSRANGE " + firstSlot(shard) + " " + (firstSlot(shard + 1) - 1),
             "+OK");
       }
       nodes.forEach(
-          other -> await(other, "CLUSTER MEET 127.0.0.1 " + port(node) + " " + bus, "+OK"));
+          other ->
+              repeatUntilAnswerHas(
+                  other, "CLUSTER MEET 127.0.0.1 " + port(node) + " " + bus, "+OK"));
       nodes.add(node);
     }
     failOverAfter(Patience.limit());
     List<String> ids =
-        nodes.subList(0, SHARDS).stream().map(node -> ask(node, "CLUSTER MYID")).toList();
+        nodes.subList(0, SHARDS).stream().map(node -> sendCommand(node, "CLUSTER MYID")).toList();
     for (int shard = 0; shard < SHARDS; shard++) {
-      await(replica(shard), "CLUSTER REPLICATE " + ids.get(shard), "+OK");
+      repeatUntilAnswerHas(replica(shard), "CLUSTER REPLICATE " + ids.get(shard), "+OK");
     }
     for (BrokerServer node : nodes) {
-      await(node, "CLUSTER INFO", "cluster_state:ok");
-      ids.forEach(id -> await(node, "CLUSTER NODES", "slave " + id));
+      repeatUntilAnswerHas(node, "CLUSTER INFO", "cluster_state:ok");
+      ids.forEach(id -> repeatUntilAnswerHas(node, "CLUSTER NODES", "slave " + id));
     }
     IntStream.range(0, SHARDS).forEach(this::awaitReplicated);
   }
@@ -102,14 +104,16 @@ public final class LocalRedisCluster implements AutoCloseable {
 
   /** Makes the replica of a shard its primary at once, whether or not the old primary runs. */
   public void promote(int shard) {
-    await(replica(shard), "CLUSTER FAILOVER TAKEOVER", "+OK");
+    repeatUntilAnswerHas(replica(shard), "CLUSTER FAILOVER TAKEOVER", "+OK");
     Collections.swap(nodes, shard, SHARDS + shard);
   }
 
   /** Lets the cluster itself replace a primary that is silent for this long. All nodes must run. */
   public void failOverAfter(Duration silence) {
     nodes.forEach(
-        node -> await(node, "CONFIG SET cluster-node-timeout " + silence.toMillis(), "+OK"));
+        node ->
+            repeatUntilAnswerHas(
+                node, "CONFIG SET cluster-node-timeout " + silence.toMillis(), "+OK"));
   }
 
   /** Ends the nodes and deletes their data. */

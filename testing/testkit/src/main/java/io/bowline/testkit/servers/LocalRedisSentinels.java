@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import static io.bowline.testkit.servers.RedisNodes.await;
 import static io.bowline.testkit.servers.RedisNodes.port;
+import static io.bowline.testkit.servers.RedisNodes.repeatUntilAnswerHas;
 
 import io.bowline.testkit.Patience;
 import java.time.Duration;
@@ -17,8 +17,8 @@ import java.util.List;
  * <p>Not thread-safe: only one test at a time may use its methods.
  */
 public final class LocalRedisSentinels implements AutoCloseable {
-  private static final int SENTINELS = 3;
-  private static final String NAME = "bowline";
+  private static final int SENTINEL_COUNT = 3;
+  private static final String MASTER_NAME = "bowline";
 
   private final RedisNodes processes = new RedisNodes();
   private final List<BrokerServer> servers = new ArrayList<>();
@@ -34,23 +34,25 @@ public final class LocalRedisSentinels implements AutoCloseable {
    * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
   public static LocalRedisSentinels startNew() {
-    return LocalServer.started(new LocalRedisSentinels(), LocalRedisSentinels::startAll);
+    return LocalServer.startOrClose(new LocalRedisSentinels(), LocalRedisSentinels::startAll);
   }
 
   private void startAll() {
     servers.add(processes.start());
     servers.add(processes.start("--replicaof", "127.0.0.1", "" + port(primary())));
     awaitReplicated();
-    for (int i = 0; i < SENTINELS; i++) {
+    for (int i = 0; i < SENTINEL_COUNT; i++) {
       sentinels.add(
-          processes.add(LocalRedis.startSentinel(NAME, port(primary()), 2, Patience.limit())));
+          processes.add(
+              LocalRedis.startSentinel(MASTER_NAME, port(primary()), 2, Patience.limit())));
     }
-    sentinels.forEach(one -> await(one, "INFO sentinel", "slaves=1,sentinels=" + SENTINELS));
+    sentinels.forEach(
+        one -> repeatUntilAnswerHas(one, "INFO sentinel", "slaves=1,sentinels=" + SENTINEL_COUNT));
   }
 
   /** The address for Bowline: {@code redis-sentinel://127.0.0.1:<port>,…#bowline}. */
   public String address() {
-    return "redis-sentinel://" + RedisNodes.hosts(sentinels) + "#" + NAME;
+    return "redis-sentinel://" + RedisNodes.hosts(sentinels) + "#" + MASTER_NAME;
   }
 
   /** The server that is the primary at the start, or since the last {@link #promote}. */
@@ -75,15 +77,17 @@ public final class LocalRedisSentinels implements AutoCloseable {
 
   /** Fails over as an operator does, and waits until all sentinels name the new primary. */
   public void promote() {
-    await(sentinels.get(0), "SENTINEL FAILOVER " + NAME, "+OK");
+    repeatUntilAnswerHas(sentinels.get(0), "SENTINEL FAILOVER " + MASTER_NAME, "+OK");
     Collections.swap(servers, 0, 1);
-    sentinels.forEach(one -> await(one, "INFO sentinel", ":" + port(primary()) + ","));
+    sentinels.forEach(
+        one -> repeatUntilAnswerHas(one, "INFO sentinel", ":" + port(primary()) + ","));
   }
 
   /** Lets the sentinels, which must all run, replace a primary that is silent for this long. */
   public void failOverAfter(Duration silence) {
-    String command = "SENTINEL SET " + NAME + " down-after-milliseconds " + silence.toMillis();
-    sentinels.forEach(one -> await(one, command, "+OK"));
+    String command =
+        "SENTINEL SET " + MASTER_NAME + " down-after-milliseconds " + silence.toMillis();
+    sentinels.forEach(one -> repeatUntilAnswerHas(one, command, "+OK"));
   }
 
   /** Ends the processes and deletes their data. */

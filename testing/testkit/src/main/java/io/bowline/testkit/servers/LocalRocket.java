@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe: only one test at a time may use its methods.
  */
 public final class LocalRocket extends LocalServer implements BrokerServer {
-  private static final String MAIN = "io.bowline.servers.rocketmq.AllInOne";
+  private static final String MAIN_CLASS = "io.bowline.servers.rocketmq.AllInOne";
 
   /** Settings for little memory and a quick start. */
-  private static final List<String> JVM =
+  private static final List<String> JVM_OPTIONS =
       List.of(
           "-Xms384m",
           "-Xmx384m",
@@ -35,7 +35,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
           "-Dio.netty.handler.ssl.util.selfSignedKeyStrength=1024",
           "-Dio.grpc.netty.shaded.io.netty.handler.ssl.util.selfSignedKeyStrength=1024");
 
-  private static final String NAMESRV =
+  private static final String NAMESRV_CONFIG =
       """
       listenPort=%d
       bindAddress=127.0.0.1
@@ -52,7 +52,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
    *
    * <p>With a CRC of the whole message, a broker that was killed discards what it was just writing.
    */
-  private static final String BROKER =
+  private static final String BROKER_CONFIG =
       """
       brokerClusterName=DefaultCluster
       brokerName=broker-a
@@ -83,7 +83,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
       transactionMetricFlushInterval=300
       """;
 
-  private static final String CONTROLLER =
+  private static final String CONTROLLER_CONFIG =
       """
       enableControllerInNamesrv=true
       controllerType=DLedger
@@ -98,7 +98,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
    * The further settings of a broker with a controller, which assigns the numbers and roles of
    * brokers.
    */
-  private static final String CONTROLLED =
+  private static final String CONTROLLED_BROKER_CONFIG =
       """
       brokerId=-1
       enableControllerMode=true
@@ -108,7 +108,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
       """;
 
   /** In cluster mode a proxy returns routes with the address that the client used. */
-  private static final String PROXY =
+  private static final String PROXY_CONFIG =
       """
       {
         "rocketMQClusterName": "DefaultCluster",
@@ -141,8 +141,8 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     this.folder = folder;
     this.setup = setup;
     version = classpath.version("rocketmq-broker");
-    ports = Ports.take();
-    List<String> options = new ArrayList<>(options(folder));
+    ports = Ports.reserve();
+    List<String> options = new ArrayList<>(jvmOptions(folder));
     options.add(setup.tlsOption());
     if (setup.hasController()) {
       // Avoids long log entries.
@@ -151,15 +151,17 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     List<String> arguments =
         new ArrayList<>(List.of("namesrv.conf", "broker.conf", "rmq-proxy.json"));
     arguments.add("127.0.0.1:" + ports.broker());
-    arguments.addAll(setup.arguments());
+    arguments.addAll(setup.launcherArguments());
     server =
-        folder.process(
-            "rocketmq", classpath.java(folder, options, MAIN, arguments), environment(folder));
+        folder.newProcess(
+            "rocketmq",
+            classpath.javaCommand(folder, options, MAIN_CLASS, arguments),
+            environment(folder));
   }
 
   /** The arguments of a JVM in this folder. */
-  static List<String> options(ServerFolder folder) {
-    List<String> options = new ArrayList<>(JVM);
+  static List<String> jvmOptions(ServerFolder folder) {
+    List<String> options = new ArrayList<>(JVM_OPTIONS);
     options.add("-Duser.home=" + folder.path());
     options.add("-Djava.io.tmpdir=" + folder.path()); // a killed broker leaves files there
     return options;
@@ -174,7 +176,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     return memberConfig(
         home,
         setup.hasController()
-            ? CONTROLLED.formatted(ports.controller(), home) + setup.brokerLines()
+            ? CONTROLLED_BROKER_CONFIG.formatted(ports.controller(), home) + setup.brokerLines()
             : "brokerId=1\nbrokerRole=SLAVE\n");
   }
 
@@ -182,7 +184,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   String memberConfig(Path home, String lines) {
     int port = FreePorts.takeWithLower(2);
     int replication = FreePorts.take(1).get(0);
-    return BROKER.formatted(ports.namesrv(), port, replication, home) + lines;
+    return BROKER_CONFIG.formatted(ports.namesrv(), port, replication, home) + lines;
   }
 
   /**
@@ -197,7 +199,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   /** Starts a new broker with this configuration. Throws as {@link #startNew()}. */
   public static LocalRocket startNew(LocalRocketSetup setup) {
     ServerClasspath classpath = ServerClasspath.of("rocketmq");
-    return started(
+    return startOrClose(
         new LocalRocket(classpath, ServerFolder.create("rocketmq"), setup), LocalRocket::start);
   }
 
@@ -252,20 +254,21 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     String controller = "";
     String controlled = "";
     if (setup.hasController()) {
-      controller = CONTROLLER.formatted(ports.controller(), home);
-      controlled = CONTROLLED.formatted(ports.controller(), home);
+      controller = CONTROLLER_CONFIG.formatted(ports.controller(), home);
+      controlled = CONTROLLED_BROKER_CONFIG.formatted(ports.controller(), home);
     }
-    folder.write("namesrv.conf", NAMESRV.formatted(ports.namesrv(), home) + controller);
+    folder.write("namesrv.conf", NAMESRV_CONFIG.formatted(ports.namesrv(), home) + controller);
     folder.write(
         "broker.conf",
-        BROKER.formatted(ports.namesrv(), ports.broker(), ports.replication(), home)
+        BROKER_CONFIG.formatted(ports.namesrv(), ports.broker(), ports.replication(), home)
             + controlled
             + setup.brokerLines());
     folder.write(
         "rmq-proxy.json",
-        PROXY.formatted(ports.namesrv(), ports.grpc(), ports.remoting(), setup.proxyLines()));
+        PROXY_CONFIG.formatted(
+            ports.namesrv(), ports.grpc(), ports.remoting(), setup.proxyLines()));
     server.start();
-    server.awaitReady(() -> server.logged("READY\n"), Patience.limit());
+    server.awaitReady(() -> server.hasLogged("READY\n"), Patience.limit());
   }
 
   @Override
@@ -292,7 +295,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   private record Ports(
       int namesrv, int broker, int replication, int grpc, int remoting, int controller) {
 
-    static Ports take() {
+    static Ports reserve() {
       List<Integer> others = FreePorts.take(5);
       int broker = FreePorts.takeWithLower(2);
       return new Ports(

@@ -18,31 +18,33 @@ import java.util.Optional;
  * <p>Not thread-safe: only one test at a time may use its methods.
  */
 public final class LocalRocketCluster implements BrokerServer {
-  private static final String MAIN = "io.bowline.servers.rocketmq.ClusterPart";
+  private static final String MAIN_CLASS = "io.bowline.servers.rocketmq.ClusterPart";
 
   /** By default a broker turns away sends that have waited 200 ms, as they do on a busy machine. */
   private static final LocalRocketSetup SETUP =
       LocalRocketSetup.plain().separateProxy().broker("waitTimeMillsInSendQueue", "5000");
 
-  private final LocalRocket first;
+  private final LocalRocket firstMaster;
   private final ServerFolder folder = ServerFolder.create("rocketmq-master");
   private final String secondConfig;
-  private final ServerProcess second;
+  private final ServerProcess secondMaster;
   private final ServerProcess proxy;
 
-  private LocalRocketCluster(LocalRocket first) {
-    this.first = first;
-    secondConfig = first.memberConfig(folder.path(), SETUP.brokerLines() + "brokerName=broker-b\n");
-    second = part(folder, "master", "broker.conf");
-    proxy = part(first.folder(), "proxy", "rmq-proxy.json");
+  private LocalRocketCluster(LocalRocket firstMaster) {
+    this.firstMaster = firstMaster;
+    secondConfig =
+        firstMaster.memberConfig(folder.path(), SETUP.brokerLines() + "brokerName=broker-b\n");
+    secondMaster = newPartProcess(folder, "master", "broker.conf");
+    proxy = newPartProcess(firstMaster.folder(), "proxy", "rmq-proxy.json");
   }
 
-  private static ServerProcess part(ServerFolder home, String kind, String config) {
-    List<String> options = new ArrayList<>(LocalRocket.options(home));
+  private static ServerProcess newPartProcess(ServerFolder home, String kind, String config) {
+    List<String> options = new ArrayList<>(LocalRocket.jvmOptions(home));
     options.add(SETUP.tlsOption());
-    return home.process(
+    return home.newProcess(
         "rocketmq-" + kind,
-        ServerClasspath.of("rocketmq").java(home, options, MAIN, List.of(kind, config)),
+        ServerClasspath.of("rocketmq")
+            .javaCommand(home, options, MAIN_CLASS, List.of(kind, config)),
         LocalRocket.environment(home));
   }
 
@@ -53,22 +55,22 @@ public final class LocalRocketCluster implements BrokerServer {
    */
   public static LocalRocketCluster startNew() {
     LocalRocket first = LocalRocket.startNew(SETUP);
-    return LocalServer.started(new LocalRocketCluster(first), LocalRocketCluster::start);
+    return LocalServer.startOrClose(new LocalRocketCluster(first), LocalRocketCluster::start);
   }
 
   @Override
   public String address() {
-    return first.address();
+    return firstMaster.address();
   }
 
   @Override
   public Optional<Proxied> proxied() {
-    return first.proxied();
+    return firstMaster.proxied();
   }
 
   @Override
   public String origin() {
-    return first.origin() + " with two masters";
+    return firstMaster.origin() + " with two masters";
   }
 
   @Override
@@ -78,7 +80,7 @@ public final class LocalRocketCluster implements BrokerServer {
 
   /** Kills only the master {@code broker-b} (SIGKILL), until {@link #start}. */
   public void killSecondMaster() {
-    second.kill();
+    secondMaster.kill();
   }
 
   /** Kills only the proxy (SIGKILL), until {@link #start}. */
@@ -88,44 +90,44 @@ public final class LocalRocketCluster implements BrokerServer {
 
   @Override
   public void kill() {
-    processes().forEach(ServerProcess::kill);
+    allProcesses().forEach(ServerProcess::kill);
   }
 
   /** Starts the processes that do not run, with the same data, and waits until they serve. */
   @Override
   public void start() {
-    if (!first.process().alive()) {
-      first.start();
+    if (!firstMaster.process().isAlive()) {
+      firstMaster.start();
     }
-    if (!second.alive()) {
+    if (!secondMaster.isAlive()) {
       folder.write("broker.conf", secondConfig); // a running broker overwrites this file
-      second.start();
+      secondMaster.start();
     }
-    if (!proxy.alive()) {
+    if (!proxy.isAlive()) {
       proxy.start();
     }
-    for (ServerProcess part : List.of(second, proxy)) {
-      part.awaitReady(() -> part.logged("READY\n"), Patience.limit());
+    for (ServerProcess part : List.of(secondMaster, proxy)) {
+      part.awaitReady(() -> part.hasLogged("READY\n"), Patience.limit());
     }
   }
 
   @Override
   public void pause() {
-    processes().forEach(ServerProcess::pause);
+    allProcesses().forEach(ServerProcess::pause);
   }
 
   @Override
   public void resume() {
-    processes().forEach(ServerProcess::resume);
+    allProcesses().forEach(ServerProcess::resume);
   }
 
-  private List<ServerProcess> processes() {
-    return List.of(proxy, second, first.process());
+  private List<ServerProcess> allProcesses() {
+    return List.of(proxy, secondMaster, firstMaster.process());
   }
 
   @Override
   public void close() {
-    try (first) {
+    try (firstMaster) {
       folder.close();
     }
   }

@@ -15,7 +15,7 @@ import java.util.function.Function;
  * within about 10 s, and of its end at once. Not thread-safe.
  */
 public final class LocalRocketReplica implements AutoCloseable {
-  private static final String MAIN = "io.bowline.servers.rocketmq.BrokerOnly";
+  private static final String MAIN_CLASS = "io.bowline.servers.rocketmq.BrokerOnly";
 
   private final ServerFolder folder;
   private final ServerProcess server;
@@ -25,10 +25,10 @@ public final class LocalRocketReplica implements AutoCloseable {
     folder.write("broker.conf", config);
     List<String> arguments = List.of("-c", "broker.conf");
     server =
-        folder.process(
+        folder.newProcess(
             "rocketmq-replica",
             ServerClasspath.of("rocketmq")
-                .java(folder, LocalRocket.options(folder), MAIN, arguments),
+                .javaCommand(folder, LocalRocket.jvmOptions(folder), MAIN_CLASS, arguments),
             LocalRocket.environment(folder));
   }
 
@@ -38,7 +38,7 @@ public final class LocalRocketReplica implements AutoCloseable {
    * @throws IllegalStateException if it does not start in time
    */
   public static LocalRocketReplica of(LocalRocket master) {
-    return started(master::replicaConfig);
+    return startWithConfig(master::replicaConfig);
   }
 
   /**
@@ -47,25 +47,25 @@ public final class LocalRocketReplica implements AutoCloseable {
    */
   public static LocalRocketReplica another(LocalRocket cluster, String name) {
     String lines = "brokerName=" + name + "\nautoCreateSubscriptionGroup=true\n";
-    return started(home -> cluster.memberConfig(home, lines));
+    return startWithConfig(home -> cluster.memberConfig(home, lines));
   }
 
   /** Starts a replica of {@link #another}. Throws as {@link #of}. */
   public static LocalRocketReplica ofAnother(LocalRocket cluster, String name) {
     String lines = "brokerName=" + name + "\nbrokerId=1\nbrokerRole=SLAVE\n";
-    return started(home -> cluster.memberConfig(home, lines));
+    return startWithConfig(home -> cluster.memberConfig(home, lines));
   }
 
-  private static LocalRocketReplica started(Function<Path, String> config) {
+  private static LocalRocketReplica startWithConfig(Function<Path, String> config) {
     ServerFolder folder = ServerFolder.create("rocketmq-replica");
-    return LocalServer.started(
+    return LocalServer.startOrClose(
         new LocalRocketReplica(folder, config.apply(folder.path())), LocalRocketReplica::start);
   }
 
   /** Restarts this broker after {@link #kill}, with the same data. */
   public void start() {
     server.start();
-    server.awaitReady(() -> server.logged("boot success"), Patience.limit());
+    server.awaitReady(() -> server.hasLogged("boot success"), Patience.limit());
   }
 
   /** Kills this broker (SIGKILL). */

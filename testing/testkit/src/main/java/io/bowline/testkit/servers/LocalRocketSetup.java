@@ -21,21 +21,21 @@ public final class LocalRocketSetup {
     SEPARATE_PROXY
   }
 
-  private static final String AUTH = "org.apache.rocketmq.auth.";
-  private static final String PROXY_AUTH = "org.apache.rocketmq.proxy.auth.";
+  private static final String AUTH_PACKAGE = "org.apache.rocketmq.auth.";
+  private static final String PROXY_AUTH_PACKAGE = "org.apache.rocketmq.proxy.auth.";
 
-  private final Map<String, String> broker;
-  private final Map<String, String> proxy;
+  private final Map<String, String> brokerSettings;
+  private final Map<String, String> proxySettings;
   private final Set<Part> parts;
   private final List<String> superUser;
 
   private LocalRocketSetup(
-      Map<String, String> broker,
-      Map<String, String> proxy,
+      Map<String, String> brokerSettings,
+      Map<String, String> proxySettings,
       Set<Part> parts,
       List<String> superUser) {
-    this.broker = broker;
-    this.proxy = proxy;
+    this.brokerSettings = brokerSettings;
+    this.proxySettings = proxySettings;
     this.parts = parts;
     this.superUser = superUser;
   }
@@ -47,21 +47,23 @@ public final class LocalRocketSetup {
 
   /** Sets a value in broker.conf. */
   public LocalRocketSetup broker(String name, String value) {
-    return new LocalRocketSetup(with(broker, name, value), proxy, parts, superUser);
+    return new LocalRocketSetup(
+        withEntry(brokerSettings, name, value), proxySettings, parts, superUser);
   }
 
   /** Sets a text in rmq-proxy.json. */
   public LocalRocketSetup proxy(String name, String value) {
-    return proxyRaw(name, "\"" + value.replace("\\", "\\\\").replace("\"", "\\\"") + "\"");
+    return withProxyJson(name, "\"" + value.replace("\\", "\\\\").replace("\"", "\\\"") + "\"");
   }
 
   /** Sets a number in rmq-proxy.json. */
   public LocalRocketSetup proxy(String name, int value) {
-    return proxyRaw(name, Integer.toString(value));
+    return withProxyJson(name, Integer.toString(value));
   }
 
-  private LocalRocketSetup proxyRaw(String name, String json) {
-    return new LocalRocketSetup(broker, with(proxy, name, json), parts, superUser);
+  private LocalRocketSetup withProxyJson(String name, String json) {
+    return new LocalRocketSetup(
+        brokerSettings, withEntry(proxySettings, name, json), parts, superUser);
   }
 
   /**
@@ -71,7 +73,7 @@ public final class LocalRocketSetup {
    * has no rights when it starts.
    */
   public LocalRocketSetup cluster() {
-    return with(Part.CLUSTER);
+    return withPart(Part.CLUSTER);
   }
 
   /**
@@ -79,18 +81,18 @@ public final class LocalRocketSetup {
    * LocalRocket#controller} needs this, and a {@link LocalRocketReplica} can then become master.
    */
   public LocalRocketSetup controller() {
-    return with(Part.CONTROLLER);
+    return withPart(Part.CONTROLLER);
   }
 
   /** Leaves the start of the proxy to a {@link LocalRocketCluster}. */
   LocalRocketSetup separateProxy() {
-    return cluster().with(Part.SEPARATE_PROXY);
+    return cluster().withPart(Part.SEPARATE_PROXY);
   }
 
-  private LocalRocketSetup with(Part part) {
+  private LocalRocketSetup withPart(Part part) {
     Set<Part> all = EnumSet.of(part);
     all.addAll(parts);
-    return new LocalRocketSetup(broker, proxy, Set.copyOf(all), superUser);
+    return new LocalRocketSetup(brokerSettings, proxySettings, Set.copyOf(all), superUser);
   }
 
   /**
@@ -102,15 +104,15 @@ public final class LocalRocketSetup {
     LocalRocketSetup asked = this;
     for (String part : List.of("authentication", "authorization")) {
       String word = part.equals("authentication") ? "Authentication" : "Authorization";
-      String provider = AUTH + part + ".provider.Default" + word + "Provider";
-      String local = AUTH + part + ".provider.Local" + word + "MetadataProvider";
-      String remote = PROXY_AUTH + "Proxy" + word + "MetadataProvider";
+      String provider = AUTH_PACKAGE + part + ".provider.Default" + word + "Provider";
+      String local = AUTH_PACKAGE + part + ".provider.Local" + word + "MetadataProvider";
+      String remote = PROXY_AUTH_PACKAGE + "Proxy" + word + "MetadataProvider";
       asked =
           asked
               .broker(part + "Enabled", "true")
               .broker(part + "Provider", provider)
               .broker(part + "MetadataProvider", local)
-              .proxyRaw(part + "Enabled", "true")
+              .withProxyJson(part + "Enabled", "true")
               .proxy(part + "Provider", provider)
               .proxy(part + "MetadataProvider", remote);
     }
@@ -120,17 +122,19 @@ public final class LocalRocketSetup {
             .broker("initAuthenticationUser", first)
             .broker("innerClientAuthenticationCredentials", inner)
             .proxy("innerClientAuthenticationCredentials", inner);
-    return new LocalRocketSetup(asked.broker, asked.proxy, parts, List.of(name, password));
+    return new LocalRocketSetup(
+        asked.brokerSettings, asked.proxySettings, parts, List.of(name, password));
   }
 
   /** Sets the certificate of the proxy's port, which still accepts clients without TLS. */
   public LocalRocketSetup certificate(TestCertificates.Identity identity) {
-    return proxyRaw("tlsTestModeEnable", "false")
+    return withProxyJson("tlsTestModeEnable", "false")
         .proxy("tlsCertPath", identity.certificate().toString())
         .proxy("tlsKeyPath", identity.key().toString());
   }
 
-  private static Map<String, String> with(Map<String, String> settings, String name, String value) {
+  private static Map<String, String> withEntry(
+      Map<String, String> settings, String name, String value) {
     Map<String, String> all = new LinkedHashMap<>(settings);
     all.put(name, value);
     return all;
@@ -141,7 +145,8 @@ public final class LocalRocketSetup {
    * seconds.
    */
   String tlsOption() {
-    return "-Dtls.server.mode=" + (proxy.containsKey("tlsCertPath") ? "permissive" : "disabled");
+    return "-Dtls.server.mode="
+        + (proxySettings.containsKey("tlsCertPath") ? "permissive" : "disabled");
   }
 
   boolean isCluster() {
@@ -154,19 +159,20 @@ public final class LocalRocketSetup {
 
   String brokerLines() {
     StringBuilder lines = new StringBuilder();
-    broker.forEach((name, value) -> lines.append(name).append('=').append(value).append('\n'));
+    brokerSettings.forEach(
+        (name, value) -> lines.append(name).append('=').append(value).append('\n'));
     return lines.toString();
   }
 
   String proxyLines() {
     StringBuilder lines = new StringBuilder();
-    proxy.forEach(
+    proxySettings.forEach(
         (name, value) -> lines.append(",\n  \"").append(name).append("\": ").append(value));
     return lines.toString();
   }
 
   /** The launcher's arguments after the broker's address. */
-  List<String> arguments() {
+  List<String> launcherArguments() {
     String inside = isCluster() ? "cluster" : "local";
     String mode = parts.contains(Part.SEPARATE_PROXY) ? "none" : inside;
     return superUser.isEmpty() ? List.of(mode) : List.of(mode, superUser.get(0), superUser.get(1));
@@ -177,9 +183,9 @@ public final class LocalRocketSetup {
     return "LocalRocketSetup["
         + new TreeSet<>(parts)
         + ", broker="
-        + new TreeSet<>(broker.keySet())
+        + new TreeSet<>(brokerSettings.keySet())
         + ", proxy="
-        + new TreeSet<>(proxy.keySet())
+        + new TreeSet<>(proxySettings.keySet())
         + "]";
   }
 }

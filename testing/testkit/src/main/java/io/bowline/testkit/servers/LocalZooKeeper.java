@@ -12,10 +12,10 @@ import java.util.List;
  * they end on multiples of 500 ms. Empty container nodes are deleted within two seconds.
  */
 public final class LocalZooKeeper {
-  private static final List<String> JVM =
+  private static final List<String> JVM_OPTIONS =
       List.of("-Xmx96m", "-Dznode.container.checkIntervalMs=1000");
 
-  private static final String MAIN = "org.apache.zookeeper.server.ZooKeeperServerMain";
+  private static final String MAIN_CLASS = "org.apache.zookeeper.server.ZooKeeperServerMain";
 
   private static final String SETTINGS =
       """
@@ -37,23 +37,23 @@ public final class LocalZooKeeper {
    * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static BrokerServer startNew() {
-    return startOwn();
+    return startDatabase();
   }
 
-  static LocalDatabase startOwn() {
+  static LocalDatabase startDatabase() {
     ServerClasspath classpath = ServerClasspath.of("zookeeper");
     ServerFolder folder = ServerFolder.create("zookeeper");
-    return LocalDatabase.startIn(folder, port -> prepare(folder, port, classpath));
+    return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, classpath));
   }
 
-  private static LocalDatabase.Recipe prepare(
+  private static LocalDatabase.Recipe prepareFolder(
       ServerFolder folder, int port, ServerClasspath classpath) {
     String data = folder.path().resolve("data").toString();
     String settings = folder.write("zoo.cfg", SETTINGS.formatted(port, data)).toString();
     return new LocalDatabase.Recipe(
         "ZooKeeper " + classpath.version("zookeeper"),
         "zookeeper://127.0.0.1:%d",
-        classpath.java(folder, JVM, MAIN, List.of(settings)).get(),
+        classpath.javaCommand(folder, JVM_OPTIONS, MAIN_CLASS, List.of(settings)).get(),
         DatabaseProbe.ZOOKEEPER);
   }
 }

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 
 /** The processes of a Redis set-up, and the commands that join them. Not thread-safe. */
 final class RedisNodes implements AutoCloseable {
-  private final List<BrokerServer> started = new ArrayList<>();
+  private final List<BrokerServer> startedNodes = new ArrayList<>();
 
   /** Starts a server that serves a new replica without delay. */
   BrokerServer start(String... settings) {
@@ -28,7 +28,7 @@ final class RedisNodes implements AutoCloseable {
   }
 
   BrokerServer add(BrokerServer node) {
-    started.add(node);
+    startedNodes.add(node);
     return node;
   }
 
@@ -41,27 +41,28 @@ final class RedisNodes implements AutoCloseable {
   }
 
   /** Repeats a command until its answer contains a text. */
-  static void await(BrokerServer node, String command, String expected) {
+  static void repeatUntilAnswerHas(BrokerServer node, String command, String expected) {
     Patience.until(
         node.address() + " answers " + command + " with " + expected,
-        () -> ask(node, command).contains(expected),
-        () -> ask(node, command));
+        () -> sendCommand(node, command).contains(expected),
+        () -> sendCommand(node, command));
   }
 
   /** Waits until a replica has all that its primary has confirmed so far. */
   static void awaitReplicated(BrokerServer primary, BrokerServer replica) {
-    await(replica, "INFO replication", "master_link_status:up");
-    long written = offset(primary);
-    Patience.until("the replica has all writes", () -> offset(replica) >= written);
+    repeatUntilAnswerHas(replica, "INFO replication", "master_link_status:up");
+    long written = readReplicationOffset(primary);
+    Patience.until("the replica has all writes", () -> readReplicationOffset(replica) >= written);
   }
 
-  private static long offset(BrokerServer node) {
+  private static long readReplicationOffset(BrokerServer node) {
     return Long.parseLong(
-        ask(node, "INFO replication").replaceFirst("(?s).*master_repl_offset:(\\d+).*", "$1"));
+        sendCommand(node, "INFO replication")
+            .replaceFirst("(?s).*master_repl_offset:(\\d+).*", "$1"));
   }
 
   /** Sends a command whose answer is a status, an error or one text. */
-  static String ask(BrokerServer node, String command) {
+  static String sendCommand(BrokerServer node, String command) {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port(node))) {
       socket.setSoTimeout((int) Patience.limit().toMillis());
       socket.getOutputStream().write((command + "\r\n").getBytes(UTF_8));
@@ -83,6 +84,6 @@ final class RedisNodes implements AutoCloseable {
 
   @Override
   public void close() {
-    started.forEach(BrokerServer::close);
+    startedNodes.forEach(BrokerServer::close);
   }
 }

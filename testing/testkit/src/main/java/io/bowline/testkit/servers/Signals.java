@@ -20,7 +20,7 @@ public final class Signals {
    * @return false if there is no such process
    */
   public static boolean stop(long pid) {
-    if (!send("STOP", pid)) {
+    if (!sendSignal("STOP", pid)) {
       return false;
     }
     Patience.until("process " + pid + " is stopped", () -> isStopped(pid));
@@ -33,10 +33,10 @@ public final class Signals {
    * @return false if there is no such process
    */
   public static boolean resume(long pid) {
-    return send("CONT", pid);
+    return sendSignal("CONT", pid);
   }
 
-  private static boolean send(String signal, long pid) {
+  private static boolean sendSignal(String signal, long pid) {
     String[] command = {"/bin/sh", "-c", "kill -" + signal + " \"$1\"", "signal", "" + pid};
     try {
       Process sent =
@@ -58,7 +58,7 @@ public final class Signals {
     try (DirectoryStream<Path> threads =
         Files.newDirectoryStream(Path.of("/proc/" + pid, "task"))) {
       for (Path thread : threads) {
-        if (runs(thread)) {
+        if (isRunning(thread)) {
           return false;
         }
       }
@@ -72,7 +72,7 @@ public final class Signals {
    * Whether a thread still runs. One that has just ended counts as stopped, and says nothing about
    * the others.
    */
-  private static boolean runs(Path thread) {
+  private static boolean isRunning(Path thread) {
     try {
       String status = Files.readString(thread.resolve("stat"));
       return "TtZX".indexOf(status.charAt(status.lastIndexOf(')') + 2)) < 0;

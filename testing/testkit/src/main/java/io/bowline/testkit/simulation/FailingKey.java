@@ -26,176 +26,187 @@ import java.util.function.BooleanSupplier;
  * bounded, and health must be DEGRADED, never STUCK.
  */
 final class FailingKey {
-  private static final String KEY = "failing";
-  private static final int LANE = Lanes.of(KEY, SimulatedSystem.LANES);
+  private static final String FAILING_KEY = "failing";
+  private static final int FAILING_LANE = Lanes.of(FAILING_KEY, SimulatedSystem.LANES);
   private static final String PRODUCER = "beside-failing";
   private static final Duration STUCK_AFTER = Duration.ofSeconds(4);
-  private static final Duration LONGEST = Duration.ofMinutes(1);
-  private static final Duration HEALTH_EVERY = Duration.ofMillis(500);
+  private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofMillis(500);
 
   /** Most of the size of a message is this header. */
-  private static final String NOTE = "n".repeat(1_000);
+  private static final String PADDING_HEADER_VALUE = "n".repeat(1_000);
 
   private final SimulatedSystem system;
   private final VirtualTime time;
 
   /** About how many messages a member can hold, by its limit of messages or of bytes. */
-  private final int memory;
+  private final int memberCapacity;
 
-  private final int messages;
-  private final long bytes;
-  private final int span;
+  private final int maxMessages;
+  private final long maxBytes;
+  private final int maxSpan;
 
   /** Whether the key has more messages than a member can hold; otherwise it has one. */
-  private final boolean fills;
+  private final boolean keyFillsMemory;
 
   private final List<ReliableConsumer> members = new ArrayList<>();
-  private final Set<String> ofOtherLanes = new HashSet<>();
-  private final Map<String, Integer> numbers = new HashMap<>();
-  private int sent;
-  private int ended;
-  private int running;
+  private final Set<String> pendingIdsOfOtherLanes = new HashSet<>();
+  private final Map<String, Integer> lastNumberByKey = new HashMap<>();
+  private int sentCount;
+  private int completedSends;
+  private int runningServices;
   private boolean allSent;
-  private boolean fails = true;
-  private boolean over;
+  private boolean keyIsFailing = true;
+  private boolean episodeEnded;
 
   FailingKey(SimulatedSystem system) {
     this.system = system;
     this.time = system.time;
-    memory = 2 * SimulatedSystem.LANES + time.random().nextInt(40);
+    memberCapacity = 2 * SimulatedSystem.LANES + time.random().nextInt(40);
     boolean byBytes = time.chance(0.3);
-    messages = byBytes ? 1_000 : memory;
-    bytes = byBytes ? (long) memory * NOTE.length() : 1 << 20;
-    span = time.chance(0.3) ? 2 + time.random().nextInt(memory / 3) : 1_000;
-    fills = time.chance(0.8);
+    maxMessages = byBytes ? 1_000 : memberCapacity;
+    maxBytes = byBytes ? (long) memberCapacity * PADDING_HEADER_VALUE.length() : 1 << 20;
+    maxSpan = time.chance(0.3) ? 2 + time.random().nextInt(memberCapacity / 3) : 1_000;
+    keyFillsMemory = time.chance(0.8);
   }
 
-  void play() {
-    system.ledger.episode("failing keys");
-    system.broker.boundBytes(bytes);
+  void runEpisode() {
+    system.ledger.recordEpisode("failing keys");
+    system.broker.setMaxHeldBytes(maxBytes);
     for (int count = 1 + time.random().nextInt(2), i = 0; i < count; i++) {
-      run("patient" + i, this::consume);
+      startService("patient" + i, this::runConsumer);
     }
-    run(PRODUCER, this::produce);
-    system.later(HEALTH_EVERY, this::watchHealth);
-    if (must(() -> allSent && ofOtherLanes.isEmpty(), "the other lanes finish while a key fails")) {
-      time.run(() -> false, STUCK_AFTER.multipliedBy(2));
+    startService(PRODUCER, this::runProducer);
+    system.schedule(HEALTH_CHECK_INTERVAL, this::watchHealth);
+    if (expectEventually(
+        () -> allSent && pendingIdsOfOtherLanes.isEmpty(),
+        "the other lanes finish while a key fails")) {
+      time.runUntil(() -> false, STUCK_AFTER.multipliedBy(2));
       checkHealth();
     }
-    fails = false;
-    must(system::isDrained, "all is processed when the key works again");
-    must(this::areAllUp, "health is UP when the key works again");
-    over = true;
-    must(() -> running == 0, "all are closed after the failing key");
+    keyIsFailing = false;
+    expectEventually(system::isDrained, "all is processed when the key works again");
+    expectEventually(this::areAllUp, "health is UP when the key works again");
+    episodeEnded = true;
+    expectEventually(() -> runningServices == 0, "all are closed after the failing key");
   }
 
-  private boolean must(BooleanSupplier holds, String what) {
-    return system.must(holds, LONGEST, what);
+  private boolean expectEventually(BooleanSupplier holds, String what) {
+    return system.expectEventually(holds, STEP_TIMEOUT, what);
   }
 
   private interface Service {
-    void live(Connected broker, SimulatedMachine on);
+    void run(Connected broker, SimulatedMachine on);
   }
 
-  private void run(String name, Service service) {
-    SimulatedMachine on = system.machine(name);
+  private void startService(String name, Service service) {
+    SimulatedMachine on = system.newMachine(name);
     Connected broker =
-        system.connected(new SimulatedTransport(system.broker, on, system.faultRates), on);
-    running++;
+        system.toConnected(new SimulatedTransport(system.broker, on, system.faultRates), on);
+    runningServices++;
     on.start(
         () -> {
-          service.live(broker, on);
-          running--;
+          service.run(broker, on);
+          runningServices--;
         },
         name);
   }
 
-  private void consume(Connected broker, SimulatedMachine on) {
+  private void runConsumer(Connected broker, SimulatedMachine on) {
     try (ReliableConsumer member =
         new ConsumerBuilder(broker, SimulatedBroker.TOPIC, "group")
             .concurrency(1 + time.random().nextInt(5))
-            .maxInMemory(messages, bytes)
-            .maxSpan(span)
+            .maxInMemory(maxMessages, maxBytes)
+            .maxSpan(maxSpan)
             .stuckAfter(STUCK_AFTER)
             .leaveWithin(Duration.ofMillis(500))
-            .retry(Retry.forever().backoff(time.upTo(8_000).plusMillis(50), Duration.ofSeconds(10)))
-            .start(message -> handle(message, on))) {
+            .retry(
+                Retry.forever()
+                    .backoff(time.randomDurationUpTo(8_000).plusMillis(50), Duration.ofSeconds(10)))
+            .start(message -> handleMessage(message, on))) {
       members.add(member);
-      time.await(() -> over, Duration.ofDays(1));
+      time.await(() -> episodeEnded, Duration.ofDays(1));
     }
   }
 
-  private void handle(Received message, SimulatedMachine on) {
+  private void handleMessage(Received message, SimulatedMachine on) {
     on.checkAlive();
     if (time.chance(0.3)) {
-      on.pass(time.upTo(20));
+      on.passTime(time.randomDurationUpTo(20));
     }
-    if (fails && message.key().filter(KEY::equals).isPresent()) {
+    if (keyIsFailing && message.key().filter(FAILING_KEY::equals).isPresent()) {
       throw new IllegalStateException("fails for long, on purpose");
     }
-    system.ledger.effect(message.id(), on.name);
-    ofOtherLanes.remove(message.id());
+    system.ledger.recordEffect(message.id(), on.name);
+    pendingIdsOfOtherLanes.remove(message.id());
   }
 
-  private void produce(Connected broker, SimulatedMachine on) {
+  private void runProducer(Connected broker, SimulatedMachine on) {
     Keys keys = new Keys(time);
     try (ReliableProducer producer = new ProducerBuilder(broker, PRODUCER).open()) {
-      for (int i = 0; i < (fills ? memory + 5 : 1); i++) {
-        send(producer, KEY);
+      for (int i = 0; i < (keyFillsMemory ? memberCapacity + 5 : 1); i++) {
+        sendAndRecord(producer, FAILING_KEY);
       }
-      on.pass(time.upTo(2_000));
-      for (int i = 0; i < 2 * memory; i++) {
-        send(producer, fills && time.chance(0.1) ? KEY : keys.next());
+      on.passTime(time.randomDurationUpTo(2_000));
+      for (int i = 0; i < 2 * memberCapacity; i++) {
+        sendAndRecord(producer, keyFillsMemory && time.chance(0.1) ? FAILING_KEY : keys.next());
       }
-      time.await(() -> ended == sent, Duration.ofDays(1));
+      time.await(() -> completedSends == sentCount, Duration.ofDays(1));
       allSent = true;
     }
   }
 
-  private void send(ReliableProducer producer, String key) {
-    String id = PRODUCER + "-" + ++sent;
-    system.ledger.sent(id, new Ledger.Sent(PRODUCER, key, numbers.merge(key, 1, Integer::sum)));
-    if (Lanes.of(key, SimulatedSystem.LANES) != LANE) {
-      ofOtherLanes.add(id);
+  private void sendAndRecord(ReliableProducer producer, String key) {
+    String id = PRODUCER + "-" + ++sentCount;
+    system.ledger.recordSent(
+        id, new Ledger.Sent(PRODUCER, key, lastNumberByKey.merge(key, 1, Integer::sum)));
+    if (Lanes.of(key, SimulatedSystem.LANES) != FAILING_LANE) {
+      pendingIdsOfOtherLanes.add(id);
     }
     var unused =
         producer
-            .send(Message.to(SimulatedBroker.TOPIC).id(id).key(key).header("note", NOTE).text("a"))
+            .send(
+                Message.to(SimulatedBroker.TOPIC)
+                    .id(id)
+                    .key(key)
+                    .header("note", PADDING_HEADER_VALUE)
+                    .text("a"))
             .whenComplete(
                 (receipt, failure) -> {
-                  system.ledger.ended(id, SimulatedProducer.outcome(failure));
-                  ended++;
+                  system.ledger.recordOutcome(id, SimulatedProducer.toOutcome(failure));
+                  completedSends++;
                 });
   }
 
-  private List<Health> health() {
+  private List<Health> healthOfMembers() {
     return members.stream().map(ReliableConsumer::health).toList();
   }
 
   private void watchHealth() {
-    List<Health> all = health();
+    List<Health> all = healthOfMembers();
     if (all.stream().anyMatch(one -> one.status() == Status.STUCK)) {
-      system.ledger.wrong("health is STUCK for a back-off: " + all);
-    } else if (!over) {
-      system.later(HEALTH_EVERY, this::watchHealth);
+      system.ledger.recordViolation("health is STUCK for a back-off: " + all);
+    } else if (!episodeEnded) {
+      system.schedule(HEALTH_CHECK_INTERVAL, this::watchHealth);
     }
   }
 
   private void checkHealth() {
-    List<Health> all = health();
+    List<Health> all = healthOfMembers();
     if (areAllUp()) {
-      system.ledger.wrong("health is UP while a key stands still");
-    } else if (fills && all.stream().noneMatch(FailingKey::namesKeyAndLane)) {
-      system.ledger.wrong("health does not name the key that its lane waits for: " + all);
+      system.ledger.recordViolation("health is UP while a key stands still");
+    } else if (keyFillsMemory && all.stream().noneMatch(FailingKey::namesKeyAndLane)) {
+      system.ledger.recordViolation("health does not name the key that its lane waits for: " + all);
     }
   }
 
   private static boolean namesKeyAndLane(Health health) {
     return health.reasons().stream()
-        .anyMatch(one -> one.contains("'" + KEY + "'") && one.contains("lane " + LANE));
+        .anyMatch(
+            one -> one.contains("'" + FAILING_KEY + "'") && one.contains("lane " + FAILING_LANE));
   }
 
   private boolean areAllUp() {
-    return health().stream().allMatch(one -> one.status() == Status.UP);
+    return healthOfMembers().stream().allMatch(one -> one.status() == Status.UP);
   }
 }

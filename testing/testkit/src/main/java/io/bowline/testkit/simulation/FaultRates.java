@@ -5,14 +5,14 @@ import java.time.Duration;
 
 /** The probabilities of faults in a simulation, until they end. */
 final class FaultRates {
-  private static final int SLOWDOWN = 30;
+  private static final int SLOWDOWN_FACTOR = 30;
 
   private final VirtualTime time;
-  private final boolean onlyCuts;
-  private final double badness;
+  private final boolean failsOnlyByCuts;
+  private final double sendFaultProbability;
   private final int latencyMillis;
-  private long slowUntil;
-  private boolean calm;
+  private long slowUntilNanos;
+  private boolean faultsEnded;
 
   /** The result of one send. */
   enum Fate {
@@ -26,35 +26,35 @@ final class FaultRates {
 
   FaultRates(VirtualTime time) {
     this.time = time;
-    onlyCuts = time.chance(0.3);
-    badness = time.random().nextDouble() * 0.5;
+    failsOnlyByCuts = time.chance(0.3);
+    sendFaultProbability = time.random().nextDouble() * 0.5;
     latencyMillis = 1 + time.random().nextInt(20);
   }
 
   /** Whether sends never fail individually, but only with their connection. */
-  boolean onlyCuts() {
-    return onlyCuts;
+  boolean failsOnlyByCuts() {
+    return failsOnlyByCuts;
   }
 
   int latencyMillis() {
-    return time.nanos() < slowUntil ? SLOWDOWN * latencyMillis : latencyMillis;
+    return time.nowNanos() < slowUntilNanos ? SLOWDOWN_FACTOR * latencyMillis : latencyMillis;
   }
 
   /** Makes sends and their answers slow for this time. */
   void slowDown(Duration span) {
-    slowUntil = time.nanos() + span.toNanos();
+    slowUntilNanos = time.nowNanos() + span.toNanos();
   }
 
-  void calmDown() {
-    calm = true;
+  void endFaults() {
+    faultsEnded = true;
   }
 
-  boolean isCalm() {
-    return calm;
+  boolean haveFaultsEnded() {
+    return faultsEnded;
   }
 
-  Fate fate() {
-    if (calm || onlyCuts || !time.chance(badness)) {
+  Fate drawSendFate() {
+    if (faultsEnded || failsOnlyByCuts || !time.chance(sendFaultProbability)) {
       return Fate.STORED;
     }
     Fate[] fates = Fate.values();

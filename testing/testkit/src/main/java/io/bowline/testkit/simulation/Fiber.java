@@ -15,7 +15,7 @@ final class Fiber {
    * The real threads that run the fibers: as many as the simulation has fibers at once, some
    * dozens.
    */
-  private static final ExecutorService THREADS =
+  private static final ExecutorService CARRIER_THREADS =
       Executors.newCachedThreadPool(
           work -> {
             Thread thread = new Thread(work, "bowline-simulation");
@@ -25,13 +25,13 @@ final class Fiber {
 
   final SimulatedMachine machine;
   private final Runnable work;
-  private final Semaphore turn = new Semaphore(0);
-  private final Semaphore back = new Semaphore(0);
+  private final Semaphore resumeSignal = new Semaphore(0);
+  private final Semaphore yieldSignal = new Semaphore(0);
   private @Nullable Thread thread;
-  private boolean begun;
-  private @Nullable BooleanSupplier until;
-  private long waits;
-  private boolean woken;
+  private boolean started;
+  private @Nullable BooleanSupplier wakeCondition;
+  private long waitNumber;
+  private boolean wakeScheduled;
 
   /** Ends the thread of a crashed machine. */
   static final class Crash extends Error {
@@ -48,16 +48,16 @@ final class Fiber {
   }
 
   /** Runs this fiber until it waits or ends. */
-  void run() {
-    if (begun) {
-      turn.release();
+  void runUntilSuspended() {
+    if (started) {
+      resumeSignal.release();
     } else {
-      begun = true;
-      THREADS.execute(this::live);
+      started = true;
+      CARRIER_THREADS.execute(this::runOnCarrierThread);
     }
     try {
-      if (!back.tryAcquire(Patience.limit().toSeconds(), TimeUnit.SECONDS)) {
-        throw stuck();
+      if (!yieldSignal.tryAcquire(Patience.limit().toSeconds(), TimeUnit.SECONDS)) {
+        throw stuckFailure();
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
@@ -65,7 +65,7 @@ final class Fiber {
     }
   }
 
-  private IllegalStateException stuck() {
+  private IllegalStateException stuckFailure() {
     IllegalStateException stuck =
         new IllegalStateException(
             "A simulated thread of "
@@ -78,17 +78,17 @@ final class Fiber {
     return stuck;
   }
 
-  private void live() {
+  private void runOnCarrierThread() {
     thread = Thread.currentThread();
     try {
       work.run();
     } catch (Crash crashed) {
       // A crashed machine is like a killed process: its failure is not reported.
     } catch (Throwable failure) { // the failure is reported, and the simulation continues
-      machine.failed(failure);
+      machine.onThreadFailed(failure);
     } finally {
       thread = null;
-      back.release();
+      yieldSignal.release();
     }
   }
 
@@ -96,30 +96,30 @@ final class Fiber {
    * Returns control to the thread that resumed this fiber, and waits until the fiber is resumed
    * again.
    */
-  void pass() {
-    back.release();
-    turn.acquireUninterruptibly();
+  void suspend() {
+    yieldSignal.release();
+    resumeSignal.acquireUninterruptibly();
     machine.checkAlive();
   }
 
   /** Begins to wait; returns the number of this wait. */
-  long waitFor(BooleanSupplier condition) {
-    until = condition;
-    woken = false;
-    return ++waits;
+  long beginWait(BooleanSupplier condition) {
+    wakeCondition = condition;
+    wakeScheduled = false;
+    return ++waitNumber;
   }
 
-  boolean isIn(long wait) {
-    return waits == wait;
+  boolean isInWait(long wait) {
+    return waitNumber == wait;
   }
 
-  boolean mayGoOn() {
-    return !woken && until != null && until.getAsBoolean();
+  boolean canWake() {
+    return !wakeScheduled && wakeCondition != null && wakeCondition.getAsBoolean();
   }
 
   /** Marks the current wait as over, and returns its number. */
-  long woken() {
-    woken = true;
-    return waits;
+  long markWoken() {
+    wakeScheduled = true;
+    return waitNumber;
   }
 }

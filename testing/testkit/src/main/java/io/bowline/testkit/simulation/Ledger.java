@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
 final class Ledger {
   private final VirtualTime time;
   private final List<String> events = new ArrayList<>();
-  private final List<String> wrongs = new ArrayList<>();
-  private final Map<String, Sent> sent = new LinkedHashMap<>();
-  private final Set<String> stored = new HashSet<>();
-  private final Set<String> buried = new HashSet<>();
-  private final Set<String> excused = new HashSet<>();
+  private final List<String> violations = new ArrayList<>();
+  private final Map<String, Sent> sentById = new LinkedHashMap<>();
+  private final Set<String> storedIds = new HashSet<>();
+  private final Set<String> deadLetteredIds = new HashSet<>();
+  private final Set<String> idsNeedingNoEffect = new HashSet<>();
   private final Set<String> crashedProducers = new HashSet<>();
-  private final Map<String, Integer> episodes = new TreeMap<>();
-  private Consumer<Outgoing> whenStored = message -> {};
-  private int effects;
-  private int repetitions;
-  private boolean lateCopies;
+  private final Map<String, Integer> episodeCounts = new TreeMap<>();
+  private Consumer<Outgoing> storeListener = message -> {};
+  private int firstEffectCount;
+  private int repetitionCount;
+  private boolean hasLateCopies;
 
   /** A message: the {@code number}-th of its key and producer, from 1. */
   static final class Sent {
@@ -40,9 +40,9 @@ final class Ledger {
     final int number;
     @Nullable Outcome outcome;
     boolean inBatch;
-    int outcomes;
-    int effects;
-    int firstEffect;
+    int outcomeCount;
+    int effectCount;
+    int firstEffectRank;
 
     Sent(String producer, @Nullable String key, int number) {
       this.producer = producer;
@@ -55,100 +55,103 @@ final class Ledger {
     this.time = time;
   }
 
-  void note(String who, String what) {
-    events.add(time.nanos() / 1_000 + " us " + who + " " + what);
+  void logEvent(String who, String what) {
+    events.add(time.nowNanos() / 1_000 + " us " + who + " " + what);
   }
 
-  void wrong(String what) {
-    note("WRONG:", what);
-    wrongs.add(what);
+  void recordViolation(String what) {
+    logEvent("WRONG:", what);
+    violations.add(what);
   }
 
-  boolean hasWrongs() {
-    return !wrongs.isEmpty();
+  boolean hasViolations() {
+    return !violations.isEmpty();
   }
 
   /** Records that an episode of this kind begins. */
-  void episode(String kind) {
-    note("the simulation", "continues with one of the " + kind);
-    episodes.merge(kind, 1, Integer::sum);
+  void recordEpisode(String kind) {
+    logEvent("the simulation", "continues with one of the " + kind);
+    episodeCounts.merge(kind, 1, Integer::sum);
   }
 
   /** A consumer reported lost messages, although none is lost. */
-  void gapReported(String who, Gap gap, boolean hasStore) {
+  void onGapReported(String who, Gap gap, boolean hasStore) {
     String what = who + " reports a gap: " + gap;
-    if (hasStore || !lateCopies) {
-      wrong(what);
+    if (hasStore || !hasLateCopies) {
+      recordViolation(what);
     } else {
-      note(what, "after a late copy, which docs/internals/guarantees.md excepts without a store");
+      logEvent(
+          what, "after a late copy, which docs/internals/guarantees.md excepts without a store");
     }
   }
 
-  void sent(String id, Sent message) {
-    note(message.producer, "sends " + id + " key " + message.key + " number " + message.number);
-    sent.put(id, message);
+  void recordSent(String id, Sent message) {
+    logEvent(message.producer, "sends " + id + " key " + message.key + " number " + message.number);
+    sentById.put(id, message);
   }
 
-  void inBatch(String id) {
-    known(id).inBatch = true;
+  void markInBatch(String id) {
+    requireSent(id).inBatch = true;
   }
 
-  void ended(String id, Outcome outcome) {
-    Sent message = known(id);
-    note(message.producer, id + " is " + outcome);
+  void recordOutcome(String id, Outcome outcome) {
+    Sent message = requireSent(id);
+    logEvent(message.producer, id + " is " + outcome);
     message.outcome = outcome;
-    message.outcomes++;
-    if (message.outcomes > 1) {
-      wrong(id + " has " + message.outcomes + " outcomes");
+    message.outcomeCount++;
+    if (message.outcomeCount > 1) {
+      recordViolation(id + " has " + message.outcomeCount + " outcomes");
     }
   }
 
-  private Sent known(String id) {
-    Sent message = sent.get(id);
+  private Sent requireSent(String id) {
+    Sent message = sentById.get(id);
     if (message == null) {
       throw new IllegalStateException("Never sent: " + id);
     }
     return message;
   }
 
-  void whenStored(Consumer<Outgoing> listener) {
-    whenStored = listener;
+  void setStoreListener(Consumer<Outgoing> listener) {
+    storeListener = listener;
   }
 
-  void stored(Outgoing message, boolean answered) {
-    whenStored.accept(message);
-    Sent of = sent.get(message.messageId());
+  void recordStored(Outgoing message, boolean answered) {
+    storeListener.accept(message);
+    Sent of = sentById.get(message.messageId());
     // A batch shows its outcomes only with the last one.
-    lateCopies |= of != null && (of.outcome != null || (of.inBatch && answered));
-    if (message.topic().equals(SimulatedBroker.DEAD)) {
-      buried.add(message.messageId());
+    hasLateCopies |= of != null && (of.outcome != null || (of.inBatch && answered));
+    if (message.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC)) {
+      deadLetteredIds.add(message.messageId());
     } else {
-      stored.add(message.messageId());
+      storedIds.add(message.messageId());
     }
   }
 
-  void effect(String id, String member) {
-    note(member, "has done " + id);
-    Sent message = known(id);
-    message.effects++;
-    if (message.effects == 1) {
-      effects++;
-      message.firstEffect = effects;
+  void recordEffect(String id, String member) {
+    logEvent(member, "has done " + id);
+    Sent message = requireSent(id);
+    message.effectCount++;
+    if (message.effectCount == 1) {
+      firstEffectCount++;
+      message.firstEffectRank = firstEffectCount;
     } else {
-      repetitions++;
+      repetitionCount++;
     }
   }
 
   /** The message may be acknowledged without an effect: it is filtered out, or kept elsewhere. */
-  void excuse(String id) {
-    excused.add(id);
+  void allowWithoutEffect(String id) {
+    idsNeedingNoEffect.add(id);
   }
 
   /** Checks at once that an acknowledged message was processed. */
-  void accepted(String id, String member) {
-    note(member, "has " + id + " accepted");
-    if (known(id).effects == 0 && !buried.contains(id) && !excused.contains(id)) {
-      wrong(id + " was acknowledged before it was processed");
+  void onAccepted(String id, String member) {
+    logEvent(member, "has " + id + " accepted");
+    if (requireSent(id).effectCount == 0
+        && !deadLetteredIds.contains(id)
+        && !idsNeedingNoEffect.contains(id)) {
+      recordViolation(id + " was acknowledged before it was processed");
     }
   }
 
@@ -157,12 +160,13 @@ final class Ledger {
    * simulation.
    */
   void audit() {
-    sent.forEach(this::audit);
+    sentById.forEach(this::auditMessage);
     Map<String, TreeMap<Integer, Sent>> chains = new TreeMap<>();
-    for (Map.Entry<String, Sent> one : sent.entrySet()) {
+    for (Map.Entry<String, Sent> one : sentById.entrySet()) {
       Sent message = one.getValue();
-      boolean counts = message.outcome == Outcome.CONFIRMED && !buried.contains(one.getKey());
-      if (message.key != null && message.effects > 0 && counts) {
+      boolean counts =
+          message.outcome == Outcome.CONFIRMED && !deadLetteredIds.contains(one.getKey());
+      if (message.key != null && message.effectCount > 0 && counts) {
         chains
             .computeIfAbsent(message.producer + " key " + message.key, all -> new TreeMap<>())
             .put(message.number, message);
@@ -171,51 +175,51 @@ final class Ledger {
     chains.forEach(this::auditOrder);
   }
 
-  private void audit(String id, Sent message) {
-    boolean crashed = message.outcomes == 0;
-    boolean processed = message.effects > 0 || buried.contains(id);
+  private void auditMessage(String id, Sent message) {
+    boolean crashed = message.outcomeCount == 0;
+    boolean processed = message.effectCount > 0 || deadLetteredIds.contains(id);
     if (message.outcome == Outcome.CONFIRMED && !processed) {
-      wrong(id + " is CONFIRMED and was never processed");
+      recordViolation(id + " is CONFIRMED and was never processed");
     }
-    if (message.outcome == Outcome.REJECTED && stored.contains(id)) {
-      wrong(id + " is REJECTED and yet stored");
+    if (message.outcome == Outcome.REJECTED && storedIds.contains(id)) {
+      recordViolation(id + " is REJECTED and yet stored");
     }
     if (crashed && !crashedProducers.contains(message.producer)) {
-      wrong(id + " has no outcome");
+      recordViolation(id + " has no outcome");
     }
   }
 
   private void auditOrder(String chain, Map<Integer, Sent> messages) {
     int before = 0;
     for (Sent message : messages.values()) {
-      if (message.firstEffect < before) {
-        wrong(chain + " number " + message.number + " came before an earlier one");
+      if (message.firstEffectRank < before) {
+        recordViolation(chain + " number " + message.number + " came before an earlier one");
       }
-      before = Math.max(before, message.firstEffect);
+      before = Math.max(before, message.firstEffectRank);
     }
   }
 
-  void producerCrashed(String producer) {
+  void onProducerCrashed(String producer) {
     crashedProducers.add(producer);
   }
 
   /** Whether every send has an outcome, except those of producers that have crashed. */
-  boolean allEnded() {
-    return sent.values().stream()
-        .allMatch(one -> one.outcomes > 0 || crashedProducers.contains(one.producer));
+  boolean haveAllSendsEnded() {
+    return sentById.values().stream()
+        .allMatch(one -> one.outcomeCount > 0 || crashedProducers.contains(one.producer));
   }
 
-  SimulationResult result(long seed) {
-    Map<String, Integer> counts = new TreeMap<>(episodes);
+  SimulationResult toResult(long seed) {
+    Map<String, Integer> counts = new TreeMap<>(episodeCounts);
     for (Outcome outcome : Outcome.values()) {
       counts.put(
           outcome.name(),
-          (int) sent.values().stream().filter(one -> one.outcome == outcome).count());
+          (int) sentById.values().stream().filter(one -> one.outcome == outcome).count());
     }
-    counts.put("sent", sent.size());
-    counts.put("effects", effects);
-    counts.put("repetitions", repetitions);
-    counts.put("dead letters", buried.size());
-    return new SimulationResult(seed, events, wrongs, counts);
+    counts.put("sent", sentById.size());
+    counts.put("effects", firstEffectCount);
+    counts.put("repetitions", repetitionCount);
+    counts.put("dead letters", deadLetteredIds.size());
+    return new SimulationResult(seed, events, violations, counts);
   }
 }

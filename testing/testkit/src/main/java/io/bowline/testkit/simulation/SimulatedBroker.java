@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedBroker {
   static final String TOPIC = "orders";
-  static final String DEAD = "orders.dead";
+  static final String DEAD_LETTER_TOPIC = "orders.dead";
 
   private final VirtualTime time;
   private final SimulatedMachine machine;
   private final Ledger ledger;
   private final BrokerFlaw flaw;
-  private final Map<String, List<Lane>> topics = new TreeMap<>();
+  private final Map<String, List<Lane>> lanesByTopic = new TreeMap<>();
   private final List<SimulatedSubscription> members = new ArrayList<>();
   private IsolationFlaw isolationFlaw = IsolationFlaw.NONE;
-  private long mostBytes = Long.MAX_VALUE;
+  private long maxHeldBytes = Long.MAX_VALUE;
   private boolean down;
 
   /** Whether the broker confirms messages of {@link #TOPIC} and loses them. */
-  boolean losing;
+  boolean losesMessages;
 
   /** The last growth of {@link #TOPIC}; null if it cannot grow. */
   private @Nullable Growth growth;
@@ -41,8 +41,8 @@ final class SimulatedBroker {
   /** One lane, and the messages that the group has not accepted. */
   static final class Lane {
     final int number;
-    final Map<Long, Kept> unaccepted = new LinkedHashMap<>();
-    long next;
+    final Map<Long, Kept> unacceptedByOffset = new LinkedHashMap<>();
+    long nextOffset;
 
     Lane(int number) {
       this.number = number;
@@ -81,16 +81,16 @@ final class SimulatedBroker {
     this.flaw = flaw;
   }
 
-  void create(String topic, int lanes) {
+  void createTopic(String topic, int lanes) {
     List<Lane> made = new ArrayList<>();
     for (int lane = 0; lane < lanes; lane++) {
       made.add(new Lane(lane));
     }
-    topics.put(topic, made);
+    lanesByTopic.put(topic, made);
   }
 
   List<Lane> lanes(String topic) {
-    List<Lane> lanes = topics.get(topic);
+    List<Lane> lanes = lanesByTopic.get(topic);
     if (lanes == null) {
       throw new IllegalArgumentException("No topic " + topic + " in the simulation");
     }
@@ -102,7 +102,7 @@ final class SimulatedBroker {
   }
 
   /** Stores the state of a growth, and adds the lanes that are missing. */
-  void advance(Growth next) {
+  void advanceGrowth(Growth next) {
     growth = next;
     List<Lane> lanes = lanes(TOPIC);
     while (lanes.size() < next.to()) {
@@ -116,7 +116,7 @@ final class SimulatedBroker {
         .flatMap(mark -> Fence.read(mark, kept.message.lane()))
         .filter(
             fence ->
-                lanes(TOPIC).get(fence.parent()).unaccepted.keySet().stream()
+                lanes(TOPIC).get(fence.parent()).unacceptedByOffset.keySet().stream()
                     .anyMatch(offset -> offset <= fence.position()));
   }
 
@@ -125,11 +125,11 @@ final class SimulatedBroker {
   }
 
   /** Gives the broker this flaw from now on. */
-  void acquire(IsolationFlaw acquired) {
+  void setIsolationFlaw(IsolationFlaw acquired) {
     isolationFlaw = acquired;
   }
 
-  boolean has(IsolationFlaw asked) {
+  boolean hasFlaw(IsolationFlaw asked) {
     return isolationFlaw == asked;
   }
 
@@ -148,47 +148,49 @@ final class SimulatedBroker {
    */
   void store(Outgoing message, boolean answered) {
     Lane lane = lanes(message.topic()).get(message.lane());
-    long offset = lane.next++;
-    ledger.stored(message, answered);
-    ledger.note("broker", "stores " + message.messageId() + " at " + message.lane() + "/" + offset);
+    long offset = lane.nextOffset++;
+    ledger.recordStored(message, answered);
+    ledger.logEvent(
+        "broker", "stores " + message.messageId() + " at " + message.lane() + "/" + offset);
     if (message.topic().equals(TOPIC)) {
-      boolean lost = losing || (flaw == BrokerFlaw.LOSES_WHAT_IT_STORED && time.chance(0.03));
+      boolean lost =
+          losesMessages || (flaw == BrokerFlaw.LOSES_WHAT_IT_STORED && time.chance(0.03));
       if (!lost) {
-        lane.unaccepted.put(offset, new Kept(offset, message));
+        lane.unacceptedByOffset.put(offset, new Kept(offset, message));
       }
     }
   }
 
   /** The group has accepted a message. */
-  void accepted(Lane lane, Kept kept, SimulatedMachine by) {
-    lane.unaccepted.remove(kept.offset);
+  void onAccepted(Lane lane, Kept kept, SimulatedMachine by) {
+    lane.unacceptedByOffset.remove(kept.offset);
     // Watermarks reach no handler.
     if (!kept.message.headers().containsKey(Watermark.HEADER)) {
-      ledger.accepted(kept.message.messageId(), by.name);
+      ledger.onAccepted(kept.message.messageId(), by.name);
     }
   }
 
-  int unaccepted() {
-    return lanes(TOPIC).stream().mapToInt(lane -> lane.unaccepted.size()).sum();
+  int unacceptedCount() {
+    return lanes(TOPIC).stream().mapToInt(lane -> lane.unacceptedByOffset.size()).sum();
   }
 
-  void join(SimulatedSubscription member) {
+  void addMember(SimulatedSubscription member) {
     members.add(member);
-    ledger.note("broker", member + " joins");
+    ledger.logEvent("broker", member + " joins");
   }
 
   /** Sets how many bytes of unsettled deliveries a member may hold from now on. */
-  void boundBytes(long most) {
-    mostBytes = most;
+  void setMaxHeldBytes(long most) {
+    maxHeldBytes = most;
   }
 
-  long mostBytes() {
-    return mostBytes;
+  long maxHeldBytes() {
+    return maxHeldBytes;
   }
 
-  void bounded(String what, long count, long most) {
+  void checkAtMost(String what, long count, long most) {
     if (count > most) {
-      ledger.wrong(what + ": " + count + ", more than " + most);
+      ledger.recordViolation(what + ": " + count + ", more than " + most);
     }
   }
 
@@ -196,7 +198,7 @@ final class SimulatedBroker {
    * Whether this member should hold a lane; a lane only moves when its present holder has released
    * it.
    */
-  boolean isFor(SimulatedSubscription member, int lane) {
+  boolean isIntendedOwner(SimulatedSubscription member, int lane) {
     return !members.isEmpty() && members.get(lane % members.size()) == member;
   }
 
@@ -205,22 +207,22 @@ final class SimulatedBroker {
   }
 
   /** Whether a lane is free for this member. */
-  boolean isFree(SimulatedSubscription asking, int lane) {
+  boolean canTakeLane(SimulatedSubscription asking, int lane) {
     boolean held =
-        members.stream().anyMatch(other -> other != asking && other.holds().contains(lane));
-    return isFor(asking, lane) && !held;
+        members.stream().anyMatch(other -> other != asking && other.heldLanes().contains(lane));
+    return isIntendedOwner(asking, lane) && !held;
   }
 
   /** Removes a member, as if its lease had expired; the member learns it at its next poll. */
-  void drop(SimulatedSubscription member) {
+  void dropMember(SimulatedSubscription member) {
     if (members.remove(member)) {
-      ledger.note("broker", "drops " + member);
-      lanes(TOPIC).forEach(lane -> free(lane, member));
+      ledger.logEvent("broker", "drops " + member);
+      lanes(TOPIC).forEach(lane -> releaseHeldMessages(lane, member));
     }
   }
 
-  void free(Lane lane, SimulatedSubscription member) {
-    for (Kept kept : lane.unaccepted.values()) {
+  void releaseHeldMessages(Lane lane, SimulatedSubscription member) {
+    for (Kept kept : lane.unacceptedByOffset.values()) {
       if (kept.holder == member) {
         kept.holder = null;
       }
@@ -228,38 +230,38 @@ final class SimulatedBroker {
   }
 
   /** Expires the lease of one member. */
-  void dropOne() {
+  void dropRandomMember() {
     if (!members.isEmpty()) {
-      drop(members.get(time.random().nextInt(members.size())));
+      dropMember(members.get(time.random().nextInt(members.size())));
     }
   }
 
   /** Makes the subscription of one member unusable. */
-  void breakOne() {
+  void breakRandomSubscription() {
     if (!members.isEmpty()) {
-      members.get(time.random().nextInt(members.size())).breaks();
+      members.get(time.random().nextInt(members.size())).markBroken();
     }
   }
 
-  void dropAllOf(SimulatedMachine gone) {
+  void dropMembersOf(SimulatedMachine gone) {
     for (SimulatedSubscription member : List.copyOf(members)) {
       if (member.machine() == gone) {
-        drop(member);
+        dropMember(member);
       }
     }
   }
 
   /** Stops for a while: sends in flight are cut and members removed; stored messages are kept. */
   void restart(Duration pause) {
-    ledger.note("broker", "goes down for " + pause);
+    ledger.logEvent("broker", "goes down for " + pause);
     down = true;
-    List.copyOf(members).forEach(this::drop);
-    time.after(
+    List.copyOf(members).forEach(this::dropMember);
+    time.schedule(
         machine,
         pause,
         () -> {
           down = false;
-          ledger.note("broker", "is up");
+          ledger.logEvent("broker", "is up");
         });
   }
 }

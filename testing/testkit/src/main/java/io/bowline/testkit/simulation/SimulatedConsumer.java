@@ -17,8 +17,8 @@ final class SimulatedConsumer {
   private final String name;
   private final SimulatedSystem system;
   private final int concurrency;
-  private final int most;
-  private int starts;
+  private final int maxInMemory;
+  private int startCount;
   private @Nullable SimulatedMachine machine;
   private @Nullable SimulatedTransport transport;
   private @Nullable ReliableConsumer consumer;
@@ -28,49 +28,49 @@ final class SimulatedConsumer {
     this.name = name;
     this.system = system;
     this.concurrency = 1 + system.time.random().nextInt(5);
-    this.most = 2 + system.time.random().nextInt(30);
+    this.maxInMemory = 2 + system.time.random().nextInt(30);
   }
 
   void start() {
-    SimulatedMachine fresh = system.machine(name + "#" + ++starts);
+    SimulatedMachine fresh = system.newMachine(name + "#" + ++startCount);
     SimulatedTransport client = new SimulatedTransport(system.broker, fresh, system.faultRates);
     machine = fresh;
     transport = client;
     consumer = null;
-    fresh.start(() -> join(fresh, client), name);
+    fresh.start(() -> joinWithRetries(fresh, client), name);
   }
 
-  private void join(SimulatedMachine on, SimulatedTransport client) {
+  private void joinWithRetries(SimulatedMachine on, SimulatedTransport client) {
     Handling handling = new Handling(on);
     while (consumer == null) {
       try {
-        consumer = builder(on, client).start(handling::handle);
+        consumer = consumerBuilder(on, client).start(handling::handle);
       } catch (TransportException unreachable) {
-        on.pass(system.time.upTo(500));
+        on.passTime(system.time.randomDurationUpTo(500));
       }
     }
   }
 
-  private ConsumerBuilder builder(SimulatedMachine on, SimulatedTransport client) {
+  private ConsumerBuilder consumerBuilder(SimulatedMachine on, SimulatedTransport client) {
     ConsumerBuilder builder =
         new ConsumerBuilder(
-                system.connected(system.plan.members().apply(client), on),
+                system.toConnected(system.plan.members().apply(client), on),
                 SimulatedBroker.TOPIC,
                 "group")
             .concurrency(concurrency)
-            .maxInMemory(most, 1 << 20)
+            .maxInMemory(maxInMemory, 1 << 20)
             .leaveWithin(Duration.ofMillis(500))
             .retry(Retry.attempts(4).backoff(Duration.ofMillis(10), Duration.ofMillis(500)))
-            .deadLetters(SimulatedBroker.DEAD)
-            .onGap(gap -> system.ledger.gapReported(on.name, gap, system.gaps != null));
-    return system.gaps == null ? builder : builder.gapStore(system.gaps);
+            .deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC)
+            .onGap(gap -> system.ledger.onGapReported(on.name, gap, system.gapStore != null));
+    return system.gapStore == null ? builder : builder.gapStore(system.gapStore);
   }
 
   /** The handler of one process: sometimes slow, sometimes failing, before or after its effect. */
   private final class Handling {
     private final SimulatedMachine on;
-    private final Set<String> keys = new HashSet<>();
-    private int running;
+    private final Set<String> keysInProgress = new HashSet<>();
+    private int runningHandlers;
 
     Handling(SimulatedMachine on) {
       this.on = on;
@@ -79,36 +79,36 @@ final class SimulatedConsumer {
     void handle(Received message) {
       on.checkAlive();
       String key = message.key().orElse(null);
-      running++;
-      system.broker.bounded(on.name + " runs handlers", running, concurrency);
-      if (key != null && !keys.add(key)) {
-        system.ledger.wrong(on.name + " runs two handlers of key " + key);
+      runningHandlers++;
+      system.broker.checkAtMost(on.name + " runs handlers", runningHandlers, concurrency);
+      if (key != null && !keysInProgress.add(key)) {
+        system.ledger.recordViolation(on.name + " runs two handlers of key " + key);
       }
       try {
-        work(message);
+        simulateWork(message);
       } finally {
-        running--;
-        keys.remove(key);
+        runningHandlers--;
+        keysInProgress.remove(key);
       }
     }
 
-    private void work(Received message) {
+    private void simulateWork(Received message) {
       VirtualTime time = system.time;
-      system.ledger.note(on.name, "begins " + message.id() + ", attempt " + message.attempt());
+      system.ledger.logEvent(on.name, "begins " + message.id() + ", attempt " + message.attempt());
       if (time.chance(0.6)) {
-        on.pass(time.upTo(time.chance(0.05) ? 2_000 : 30));
+        on.passTime(time.randomDurationUpTo(time.chance(0.05) ? 2_000 : 30));
       }
-      if (!system.faultRates.isCalm() && time.chance(0.1)) {
+      if (!system.faultRates.haveFaultsEnded() && time.chance(0.1)) {
         throw new IllegalStateException("failed before its effect, on purpose");
       }
       if (message.id().hashCode() % 23 == 0) {
         throw new Unprocessable("never succeeds, on purpose");
       }
-      system.ledger.effect(message.id(), on.name);
+      system.ledger.recordEffect(message.id(), on.name);
       if (time.chance(0.2)) {
-        on.pass(time.upTo(20));
+        on.passTime(time.randomDurationUpTo(20));
       }
-      if (!system.faultRates.isCalm() && time.chance(0.05)) {
+      if (!system.faultRates.haveFaultsEnded() && time.chance(0.05)) {
         throw new IllegalStateException("failed after its effect, on purpose");
       }
     }
@@ -118,41 +118,42 @@ final class SimulatedConsumer {
   void crash() {
     SimulatedMachine now = machine;
     if (now != null && now.alive) {
-      system.ledger.note(now.name, "crashes");
+      system.ledger.logEvent(now.name, "crashes");
       system.time.crash(now);
-      system.later(system.time.upTo(3_000), () -> system.broker.dropAllOf(now));
-      system.later(system.time.upTo(2_000), this::start);
+      system.schedule(
+          system.time.randomDurationUpTo(3_000), () -> system.broker.dropMembersOf(now));
+      system.schedule(system.time.randomDurationUpTo(2_000), this::start);
     }
   }
 
-  void cut() {
+  void cutConnection() {
     SimulatedTransport client = transport;
     if (client != null) {
-      client.cut();
+      client.cutConnection();
     }
   }
 
   /** Leaves in order, and another process starts. */
   void restart() {
-    leave(() -> system.later(system.time.upTo(500), this::start));
+    leaveGroup(() -> system.schedule(system.time.randomDurationUpTo(500), this::start));
   }
 
   void close() {
     if (consumer == null) {
       closed = true;
     }
-    leave(() -> closed = true);
+    leaveGroup(() -> closed = true);
   }
 
-  private void leave(Runnable then) {
+  private void leaveGroup(Runnable then) {
     SimulatedMachine now = machine;
     ReliableConsumer member = consumer;
     if (now != null && member != null && now.alive) {
       consumer = null;
-      Duration longest = system.time.upTo(1_000);
+      Duration longest = system.time.randomDurationUpTo(1_000);
       now.start(
           () -> {
-            system.ledger.note(now.name, "closes: " + member.close(longest));
+            system.ledger.logEvent(now.name, "closes: " + member.close(longest));
             then.run();
           },
           name);

@@ -8,40 +8,40 @@ import org.jspecify.annotations.Nullable;
 
 /** A delivery in the simulation. */
 final class SimulatedDelivery implements Delivery {
-  final Kept kept;
+  final Kept storedMessage;
   private final int attempt;
   private final int size;
   boolean settled;
 
-  SimulatedDelivery(Kept kept, int attempt, int size) {
-    this.kept = kept;
+  SimulatedDelivery(Kept storedMessage, int attempt, int size) {
+    this.storedMessage = storedMessage;
     this.attempt = attempt;
     this.size = size;
   }
 
   @Override
   public String topic() {
-    return kept.message.topic();
+    return storedMessage.message.topic();
   }
 
   @Override
   public int lane() {
-    return kept.message.lane();
+    return storedMessage.message.lane();
   }
 
   @Override
   public @Nullable String key() {
-    return kept.message.key();
+    return storedMessage.message.key();
   }
 
   @Override
   public Map<String, String> headers() {
-    return kept.message.headers();
+    return storedMessage.message.headers();
   }
 
   @Override
   public byte[] body() {
-    return kept.message.body();
+    return storedMessage.message.body();
   }
 
   @Override
@@ -56,11 +56,11 @@ final class SimulatedDelivery implements Delivery {
 
   @Override
   public String position() {
-    return Long.toString(kept.offset);
+    return Long.toString(storedMessage.offset);
   }
 
   @Override
   public String nativeId() {
-    return topic() + "/" + lane() + "/" + kept.offset;
+    return topic() + "/" + lane() + "/" + storedMessage.offset;
   }
 }

@@ -37,7 +37,7 @@ record SimulatedGrowth(SimulatedBroker broker, Transport client) implements Grow
 
   @Override
   public void advance(String topic, Growth next) {
-    broker.advance(next);
+    broker.advanceGrowth(next);
   }
 
   @Override

@@ -21,24 +21,24 @@ import org.jspecify.annotations.Nullable;
 /** A process of the simulated system, from its start to its end or crash. */
 final class SimulatedMachine implements Machine {
   /** The start of the simulated time, an arbitrary instant. */
-  private static final Instant BEGIN = Instant.parse("2026-01-01T00:00:00Z");
+  private static final Instant START_INSTANT = Instant.parse("2026-01-01T00:00:00Z");
 
   private static final Duration FOR_EVER = Duration.ofDays(365);
 
   final String name;
   private final VirtualTime time;
-  private final Consumer<Throwable> failures;
+  private final Consumer<Throwable> failureListener;
   boolean alive = true;
 
-  SimulatedMachine(String name, VirtualTime time, Consumer<Throwable> failures) {
+  SimulatedMachine(String name, VirtualTime time, Consumer<Throwable> failureListener) {
     this.name = name;
     this.time = time;
-    this.failures = failures;
+    this.failureListener = failureListener;
   }
 
   /** A thread ended with an unexpected exception. */
-  void failed(Throwable failure) {
-    failures.accept(failure);
+  void onThreadFailed(Throwable failure) {
+    failureListener.accept(failure);
   }
 
   /**
@@ -56,13 +56,13 @@ final class SimulatedMachine implements Machine {
   }
 
   /** Suspends the calling fiber for this span of virtual time. */
-  void pass(Duration span) {
+  void passTime(Duration span) {
     time.await(() -> false, span);
   }
 
   @Override
   public SteadyClock clock() {
-    return new SteadyClock(BEGIN.plusNanos(time.nanos()), time::nanos);
+    return new SteadyClock(START_INSTANT.plusNanos(time.nowNanos()), time::nowNanos);
   }
 
   @Override
@@ -72,7 +72,7 @@ final class SimulatedMachine implements Machine {
 
   @Override
   public void start(Runnable work, String threadName) {
-    time.begin(this, work);
+    time.startFiber(this, work);
   }
 
   @Override

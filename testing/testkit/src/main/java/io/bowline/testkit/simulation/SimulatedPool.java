@@ -13,42 +13,42 @@ import java.util.concurrent.TimeUnit;
 final class SimulatedPool extends ThreadPoolExecutor {
   private final SimulatedMachine machine;
   private final int threads;
-  private final boolean dropsLate;
+  private final boolean dropsTasksAfterShutdown;
   private final Queue<Runnable> queue = new ArrayDeque<>();
-  private int running;
+  private int runningTasks;
   private boolean shutdown;
 
   SimulatedPool(SimulatedMachine machine, int threads, RejectedExecutionHandler late) {
     super(threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
     this.machine = machine;
     this.threads = threads;
-    this.dropsLate = late instanceof ThreadPoolExecutor.DiscardPolicy;
+    this.dropsTasksAfterShutdown = late instanceof ThreadPoolExecutor.DiscardPolicy;
   }
 
   @Override
   public void execute(Runnable task) {
     if (!shutdown) {
       queue.add(task);
-      startOne();
-    } else if (!dropsLate) {
+      startNextTask();
+    } else if (!dropsTasksAfterShutdown) {
       machine.start(task, machine.name);
     }
   }
 
-  private void startOne() {
-    Runnable task = running < threads ? queue.poll() : null;
+  private void startNextTask() {
+    Runnable task = runningTasks < threads ? queue.poll() : null;
     if (task != null) {
-      running++;
-      machine.start(() -> run(task), machine.name);
+      runningTasks++;
+      machine.start(() -> runThenStartNext(task), machine.name);
     }
   }
 
-  private void run(Runnable task) {
+  private void runThenStartNext(Runnable task) {
     try {
       task.run();
     } finally {
-      running--;
-      startOne();
+      runningTasks--;
+      startNextTask();
     }
   }
 
@@ -72,7 +72,7 @@ final class SimulatedPool extends ThreadPoolExecutor {
 
   @Override
   public boolean isTerminated() {
-    return shutdown && running == 0 && queue.isEmpty();
+    return shutdown && runningTasks == 0 && queue.isEmpty();
   }
 
   /** Returns at once; running tasks continue in virtual time. */

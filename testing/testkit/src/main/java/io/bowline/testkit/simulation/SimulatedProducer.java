@@ -22,12 +22,12 @@ final class SimulatedProducer {
   private final String name;
   private final SimulatedSystem system;
   private final Keys keys;
-  private final int window;
+  private final int windowMessages;
   private final Duration deadline;
-  private int left;
-  private int starts;
-  private int sentByThis;
-  private Map<String, Integer> numbers = new HashMap<>();
+  private int messagesLeft;
+  private int startCount;
+  private int sentByCurrentProcess;
+  private Map<String, Integer> lastNumberByKey = new HashMap<>();
   private @Nullable SimulatedMachine machine;
   private @Nullable SimulatedTransport transport;
   private @Nullable ReliableProducer producer;
@@ -36,94 +36,99 @@ final class SimulatedProducer {
   SimulatedProducer(String name, SimulatedSystem system, int messages) {
     this.name = name;
     this.system = system;
-    this.left = messages;
+    this.messagesLeft = messages;
     this.keys = new Keys(system.time);
-    this.window = 4 + system.time.random().nextInt(60);
-    this.deadline = system.time.upTo(10_000);
+    this.windowMessages = 4 + system.time.random().nextInt(60);
+    this.deadline = system.time.randomDurationUpTo(10_000);
   }
 
   void start() {
-    SimulatedMachine fresh = system.machine(name + "#" + ++starts);
+    SimulatedMachine fresh = system.newMachine(name + "#" + ++startCount);
     SimulatedTransport client = new SimulatedTransport(system.broker, fresh, system.faultRates);
-    numbers = new HashMap<>();
-    sentByThis = 0;
+    lastNumberByKey = new HashMap<>();
+    sentByCurrentProcess = 0;
     ReliableProducer opened =
         system
             .plan
             .producers()
             .apply(
-                builder(client, fresh)
-                    .window(window, 1 << 20)
+                producerBuilder(client, fresh)
+                    .window(windowMessages, 1 << 20)
                     .maxBlock(Duration.ZERO)
                     .deadline(Duration.ofSeconds(2).plus(deadline))
-                    .order(system.faultRates.onlyCuts() ? Order.PIPELINED : Order.STRICT)
+                    .order(system.faultRates.failsOnlyByCuts() ? Order.PIPELINED : Order.STRICT)
                     .retry(Retry.forever().backoff(Duration.ofMillis(10), Duration.ofSeconds(1)))
                     .open());
     machine = fresh;
     transport = client;
     producer = opened;
-    fresh.start(() -> work(fresh, client, opened), name);
+    fresh.start(() -> sendRemaining(fresh, client, opened), name);
   }
 
-  private ProducerBuilder builder(SimulatedTransport client, SimulatedMachine fresh) {
-    ProducerBuilder builder = new ProducerBuilder(system.connected(client, fresh), name);
+  private ProducerBuilder producerBuilder(SimulatedTransport client, SimulatedMachine fresh) {
+    ProducerBuilder builder = new ProducerBuilder(system.toConnected(client, fresh), name);
     return system.time.chance(0.5)
-        ? builder.watermarks(system.time.upTo(500).plusMillis(10))
+        ? builder.watermarks(system.time.randomDurationUpTo(500).plusMillis(10))
         : builder;
   }
 
-  private void work(SimulatedMachine on, SimulatedTransport client, ReliableProducer through) {
-    on.pass(system.time.upTo(20));
-    while (left > 0) {
+  private void sendRemaining(
+      SimulatedMachine on, SimulatedTransport client, ReliableProducer through) {
+    on.passTime(system.time.randomDurationUpTo(20));
+    while (messagesLeft > 0) {
       if (system.time.chance(0.05)) {
-        sendAll(on.name, through);
+        sendBatch(on.name, through);
       } else {
-        send(on.name, through);
+        sendOne(on.name, through);
       }
-      int most = window + SimulatedSystem.LANES; // with a watermark for each lane
-      system.broker.bounded(on.name + " has sends in flight", client.inFlight(), most);
+      int most = windowMessages + SimulatedSystem.LANES; // with a watermark for each lane
+      system.broker.checkAtMost(on.name + " has sends in flight", client.inFlightCount(), most);
       if (system.time.chance(0.7)) {
-        on.pass(system.time.upTo(system.time.chance(0.1) ? 2_000 : 20));
+        on.passTime(system.time.randomDurationUpTo(system.time.chance(0.1) ? 2_000 : 20));
       }
     }
   }
 
-  private void send(String from, ReliableProducer through) {
-    Message message = next(from);
+  private void sendOne(String from, ReliableProducer through) {
+    Message message = nextMessage(from);
     String id = message.id().orElseThrow();
     var unused =
         through
             .send(message)
-            .whenComplete((receipt, failure) -> system.ledger.ended(id, outcome(failure)));
+            .whenComplete(
+                (receipt, failure) -> system.ledger.recordOutcome(id, toOutcome(failure)));
   }
 
   /** Sends a batch, which may be larger than the window. */
-  private void sendAll(String from, ReliableProducer through) {
+  private void sendBatch(String from, ReliableProducer through) {
     List<Message> batch = new ArrayList<>();
-    for (int size = Math.min(left, 1 + system.time.random().nextInt(16)); size > 0; size--) {
-      batch.add(next(from));
+    for (int size = Math.min(messagesLeft, 1 + system.time.random().nextInt(16));
+        size > 0;
+        size--) {
+      batch.add(nextMessage(from));
     }
-    batch.forEach(message -> system.ledger.inBatch(message.id().orElseThrow()));
-    var unused = through.sendAll(batch).thenAccept(result -> ended(batch, result.results()));
+    batch.forEach(message -> system.ledger.markInBatch(message.id().orElseThrow()));
+    var unused =
+        through.sendAll(batch).thenAccept(result -> recordOutcomes(batch, result.results()));
   }
 
-  private void ended(List<Message> batch, List<SendResult> results) {
+  private void recordOutcomes(List<Message> batch, List<SendResult> results) {
     for (int i = 0; i < batch.size(); i++) {
-      system.ledger.ended(batch.get(i).id().orElseThrow(), results.get(i).outcome());
+      system.ledger.recordOutcome(batch.get(i).id().orElseThrow(), results.get(i).outcome());
     }
   }
 
-  private Message next(String from) {
-    left--;
+  private Message nextMessage(String from) {
+    messagesLeft--;
     String key = system.time.chance(0.1) ? null : keys.next();
-    int number = key == null ? 0 : numbers.merge(key, 1, Integer::sum);
-    String id = from + "-" + ++sentByThis;
-    system.ledger.sent(id, new Ledger.Sent(from, key, number));
+    int number = key == null ? 0 : lastNumberByKey.merge(key, 1, Integer::sum);
+    String id = from + "-" + ++sentByCurrentProcess;
+    system.ledger.recordSent(id, new Ledger.Sent(from, key, number));
     Message message = Message.to(SimulatedBroker.TOPIC).id(id).text("work");
     return key == null ? message : message.key(key);
   }
 
-  static Outcome outcome(@Nullable Throwable failure) {
+  static Outcome toOutcome(@Nullable Throwable failure) {
     if (failure == null) {
       return Outcome.CONFIRMED;
     }
@@ -131,7 +136,7 @@ final class SimulatedProducer {
   }
 
   boolean isDone() {
-    return left == 0;
+    return messagesLeft == 0;
   }
 
   /**
@@ -139,20 +144,20 @@ final class SimulatedProducer {
    */
   void crash() {
     SimulatedMachine now = machine;
-    if (now != null && now.alive && left > 0) {
-      system.ledger.note(now.name, "crashes");
-      system.ledger.producerCrashed(now.name);
+    if (now != null && now.alive && messagesLeft > 0) {
+      system.ledger.logEvent(now.name, "crashes");
+      system.ledger.onProducerCrashed(now.name);
       system.time.crash(now);
-      system.later(system.time.upTo(1_000), this::start);
+      system.schedule(system.time.randomDurationUpTo(1_000), this::start);
     }
   }
 
-  void cut() {
+  void cutConnection() {
     SimulatedMachine now = machine;
     SimulatedTransport client = transport;
     if (now != null && client != null && now.alive) {
-      system.ledger.note(now.name, "is cut off");
-      client.cut();
+      system.ledger.logEvent(now.name, "is cut off");
+      client.cutConnection();
     }
   }
 
@@ -160,15 +165,16 @@ final class SimulatedProducer {
     SimulatedMachine now = machine;
     ReliableProducer through = producer;
     if (now != null && through != null) {
-      now.start(() -> close(now, through), name);
+      now.start(() -> closeAndCheckReport(now, through), name);
     }
   }
 
-  private void close(SimulatedMachine now, ReliableProducer through) {
+  private void closeAndCheckReport(SimulatedMachine now, ReliableProducer through) {
     SendReport report = through.close(Duration.ofSeconds(1));
     long reported = report.confirmed() + report.rejected() + report.unknown();
-    if (reported != sentByThis) {
-      system.ledger.wrong(now.name + " sent " + sentByThis + ", but reported " + reported);
+    if (reported != sentByCurrentProcess) {
+      system.ledger.recordViolation(
+          now.name + " sent " + sentByCurrentProcess + ", but reported " + reported);
     }
     closed = true;
   }

@@ -30,10 +30,10 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   private final SimulatedMachine machine;
   private final SubscriptionSpec spec;
   private final LaneListener listener;
-  private final Set<Integer> held = new TreeSet<>();
-  private final List<SimulatedDelivery> accepted = new ArrayList<>();
-  private int unsettled;
-  private int turn;
+  private final Set<Integer> heldLanes = new TreeSet<>();
+  private final List<SimulatedDelivery> pendingAccepts = new ArrayList<>();
+  private int unsettledCount;
+  private int nextLane;
   private boolean broken;
   private boolean closed;
 
@@ -49,12 +49,12 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   }
 
   /** Makes every poll of this subscription fail from now on. */
-  void breaks() {
+  void markBroken() {
     broken = true;
   }
 
-  Set<Integer> holds() {
-    return held;
+  Set<Integer> heldLanes() {
+    return heldLanes;
   }
 
   SimulatedMachine machine() {
@@ -72,27 +72,30 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     if (broken) {
       throw new TransportException(Verdict.UNKNOWN, "The subscription is broken on purpose");
     }
-    flush();
+    flushAccepts();
     reportLanes();
     IntUnaryOperator kept =
-        broker.has(IsolationFlaw.IGNORES_THE_ROOM_OF_A_LANE) ? lane -> max : room;
-    boolean hangs = broker.has(IsolationFlaw.POLLS_LONG_WHILE_UNSETTLED) && unsettled > 0;
-    machine.time().await(() -> max > 0 && hasNews(kept), hangs ? timeout.plusSeconds(6) : timeout);
+        broker.hasFlaw(IsolationFlaw.IGNORES_THE_ROOM_OF_A_LANE) ? lane -> max : room;
+    boolean hangs = broker.hasFlaw(IsolationFlaw.POLLS_LONG_WHILE_UNSETTLED) && unsettledCount > 0;
+    machine
+        .time()
+        .await(() -> max > 0 && canPollReturn(kept), hangs ? timeout.plusSeconds(6) : timeout);
     reportLanes();
     boolean reads = !broker.isDown() && broker.isMember(this);
-    List<Delivery> taken = reads ? take(max, kept) : List.of();
-    flush();
+    List<Delivery> taken = reads ? takeRoundRobin(max, kept) : List.of();
+    flushAccepts();
     return taken;
   }
 
-  private boolean hasNews(IntUnaryOperator room) {
+  private boolean canPollReturn(IntUnaryOperator room) {
     return !broker.isDown()
         && (!broker.isMember(this)
-            || held.stream().anyMatch(lane -> room.applyAsInt(lane) > 0 && anyFree(lane)));
+            || heldLanes.stream()
+                .anyMatch(lane -> room.applyAsInt(lane) > 0 && hasDeliverable(lane)));
   }
 
-  private boolean anyFree(int lane) {
-    for (Kept kept : lane(lane).unaccepted.values()) {
+  private boolean hasDeliverable(int lane) {
+    for (Kept kept : brokerLane(lane).unacceptedByOffset.values()) {
       if (kept.holder == null) {
         return kept.offset < endOfSpan(lane) && broker.closedFence(kept).isEmpty();
       }
@@ -102,23 +105,23 @@ final class SimulatedSubscription implements Subscription, LanePausing {
 
   /** The first offset that is too far beyond the oldest unaccepted message. */
   private long endOfSpan(int lane) {
-    Iterator<Long> offsets = lane(lane).unaccepted.keySet().iterator();
+    Iterator<Long> offsets = brokerLane(lane).unacceptedByOffset.keySet().iterator();
     return offsets.hasNext() ? offsets.next() + spec.maxSpan() : Long.MAX_VALUE;
   }
 
-  private Lane lane(int number) {
+  private Lane brokerLane(int number) {
     return broker.lanes(spec.topic()).get(number);
   }
 
   /** Takes one message of each lane in turn, as far as each has room. */
-  private List<Delivery> take(int max, IntUnaryOperator room) {
+  private List<Delivery> takeRoundRobin(int max, IntUnaryOperator room) {
     int extra = broker.flaw() == BrokerFlaw.HANDS_OUT_TOO_MANY ? spec.maxUnsettled() : 0;
     int lanes = laneCount();
     Deque<Deque<Kept>> turns = new ArrayDeque<>();
     for (int i = 0; i < lanes; i++) {
-      int lane = (turn + i) % lanes;
-      if (held.contains(lane)) {
-        turns.add(available(lane, (long) room.applyAsInt(lane) + extra));
+      int lane = (nextLane + i) % lanes;
+      if (heldLanes.contains(lane)) {
+        turns.add(availableMessages(lane, (long) room.applyAsInt(lane) + extra));
       }
     }
     List<Delivery> taken = new ArrayList<>();
@@ -129,14 +132,16 @@ final class SimulatedSubscription implements Subscription, LanePausing {
         kept.holder = this;
         kept.attempts++;
         int size =
-            broker.has(IsolationFlaw.COUNTS_ONLY_BODIES) ? kept.message.body().length : kept.size();
+            broker.hasFlaw(IsolationFlaw.COUNTS_ONLY_BODIES)
+                ? kept.message.body().length
+                : kept.size();
         taken.add(new SimulatedDelivery(kept, kept.attempts, size));
-        turn = kept.message.lane() + 1;
+        nextLane = kept.message.lane() + 1;
         turns.add(next);
       }
     }
-    unsettled += taken.size();
-    broker.bounded(machine + " holds deliveries", unsettled, spec.maxUnsettled());
+    unsettledCount += taken.size();
+    broker.checkAtMost(machine + " holds deliveries", unsettledCount, spec.maxUnsettled());
     if (!taken.isEmpty()) {
       checkBytes();
     }
@@ -146,18 +151,18 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   /** Sizes are unknown before a poll, so each lane may exceed the limit by one message. */
   private void checkBytes() {
     IntSummaryStatistics sizes =
-        held.stream()
-            .flatMap(lane -> lane(lane).unaccepted.values().stream())
+        heldLanes.stream()
+            .flatMap(lane -> brokerLane(lane).unacceptedByOffset.values().stream())
             .filter(kept -> kept.holder == this)
             .mapToInt(Kept::size)
             .summaryStatistics();
-    long bytes = sizes.getSum() - (long) held.size() * sizes.getMax();
-    broker.bounded(machine + " holds bytes", bytes, broker.mostBytes());
+    long bytes = sizes.getSum() - (long) heldLanes.size() * sizes.getMax();
+    broker.checkAtMost(machine + " holds bytes", bytes, broker.maxHeldBytes());
   }
 
   /** The next messages of a lane that no member holds. */
-  private Deque<Kept> available(int lane, long most) {
-    Collection<Kept> waiting = lane(lane).unaccepted.values();
+  private Deque<Kept> availableMessages(int lane, long most) {
+    Collection<Kept> waiting = brokerLane(lane).unacceptedByOffset.values();
     if (broker.flaw() == BrokerFlaw.HANDS_OUT_OF_ORDER) {
       List<Kept> reversed = new ArrayList<>(waiting);
       Collections.reverse(reversed);
@@ -178,83 +183,86 @@ final class SimulatedSubscription implements Subscription, LanePausing {
       return;
     }
     if (!broker.isMember(this)) {
-      lose();
-      broker.join(this);
+      loseAllLanes();
+      broker.addMember(this);
     }
-    Set<Integer> leaving = new TreeSet<>(held);
-    leaving.removeIf(lane -> broker.isFor(this, lane));
+    Set<Integer> leaving = new TreeSet<>(heldLanes);
+    leaving.removeIf(lane -> broker.isIntendedOwner(this, lane));
     if (!leaving.isEmpty()) {
       listener.revoking(leaving);
       if (!broker.isMember(this)) {
         return; // the broker dropped this member meanwhile, which the next poll reports
       }
-      flush();
-      letGo(leaving);
+      flushAccepts();
+      releaseLanes(leaving);
     }
     Set<Integer> fresh = new TreeSet<>();
     for (Lane lane : broker.lanes(spec.topic())) {
-      if (!held.contains(lane.number) && broker.isFree(this, lane.number)) {
+      if (!heldLanes.contains(lane.number) && broker.canTakeLane(this, lane.number)) {
         fresh.add(lane.number);
       }
     }
     if (!fresh.isEmpty()) {
-      held.addAll(fresh);
+      heldLanes.addAll(fresh);
       listener.assigned(fresh);
     }
   }
 
-  private void lose() {
-    Set<Integer> lost = new TreeSet<>(held);
-    held.clear();
-    accepted.clear();
-    unsettled = 0;
+  private void loseAllLanes() {
+    Set<Integer> lost = new TreeSet<>(heldLanes);
+    heldLanes.clear();
+    pendingAccepts.clear();
+    unsettledCount = 0;
     if (!lost.isEmpty()) {
       listener.lost(lost);
     }
   }
 
-  private void letGo(Set<Integer> leaving) {
+  private void releaseLanes(Set<Integer> leaving) {
     for (int number : leaving) {
-      for (Kept kept : lane(number).unaccepted.values()) {
-        unsettled -= kept.holder == this ? 1 : 0;
+      for (Kept kept : brokerLane(number).unacceptedByOffset.values()) {
+        unsettledCount -= kept.holder == this ? 1 : 0;
       }
-      broker.free(lane(number), this);
-      held.remove(number);
+      broker.releaseHeldMessages(brokerLane(number), this);
+      heldLanes.remove(number);
     }
   }
 
-  private boolean isOurs(SimulatedDelivery delivery) {
+  private boolean canSettle(SimulatedDelivery delivery) {
     return !closed
         && broker.isMember(this)
-        && held.contains(delivery.lane())
-        && delivery.kept.holder == this
-        && delivery.kept.attempts == delivery.attempt()
+        && heldLanes.contains(delivery.lane())
+        && delivery.storedMessage.holder == this
+        && delivery.storedMessage.attempts == delivery.attempt()
         && !delivery.settled;
   }
 
   @Override
   public boolean accept(Delivery delivery) {
     SimulatedDelivery ours = (SimulatedDelivery) delivery;
-    if (!isOurs(ours)) {
+    if (!canSettle(ours)) {
       return false;
     }
     ours.settled = true;
-    accepted.add(ours);
+    pendingAccepts.add(ours);
     return true;
   }
 
-  private void flush() {
+  private void flushAccepts() {
     if (broker.isDown() || !broker.isMember(this)) {
       return;
     }
-    for (SimulatedDelivery delivery : accepted) {
-      unsettled--;
-      broker.accepted(lane(delivery.lane()), delivery.kept, machine);
+    for (SimulatedDelivery delivery : pendingAccepts) {
+      unsettledCount--;
+      broker.onAccepted(brokerLane(delivery.lane()), delivery.storedMessage, machine);
       if (broker.flaw() == BrokerFlaw.ACCEPTS_ALL_BEFORE) {
-        lane(delivery.lane()).unaccepted.keySet().removeIf(o -> o < delivery.kept.offset);
+        brokerLane(delivery.lane())
+            .unacceptedByOffset
+            .keySet()
+            .removeIf(o -> o < delivery.storedMessage.offset);
       }
     }
-    accepted.clear();
+    pendingAccepts.clear();
   }
 
   @Override
@@ -264,8 +272,8 @@ final class SimulatedSubscription implements Subscription, LanePausing {
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    boolean reached = lane(lane).next > endOfSpan(lane) && !anyFree(lane);
-    return reached && !broker.has(IsolationFlaw.HIDES_THE_LIMIT_OF_A_LANE)
+    boolean reached = brokerLane(lane).nextOffset > endOfSpan(lane) && !hasDeliverable(lane);
+    return reached && !broker.hasFlaw(IsolationFlaw.HIDES_THE_LIMIT_OF_A_LANE)
         ? Optional.of("its span of " + spec.maxSpan() + " messages is used up")
         : Optional.empty();
   }
@@ -286,15 +294,15 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     if (closed) {
       return;
     }
-    if (broker.isMember(this) && !held.isEmpty()) {
-      listener.revoking(new TreeSet<>(held));
-      flush();
+    if (broker.isMember(this) && !heldLanes.isEmpty()) {
+      listener.revoking(new TreeSet<>(heldLanes));
+      flushAccepts();
     } else {
-      lose();
+      loseAllLanes();
     }
     closed = true;
-    broker.drop(this);
-    held.clear();
+    broker.dropMember(this);
+    heldLanes.clear();
   }
 
   @Override

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedSystem {
   static final int LANES = 3;
-  private static final Duration LONGEST = Duration.ofMinutes(10);
+  private static final Duration PHASE_TIMEOUT = Duration.ofMinutes(10);
 
   /** How long the simulation waits for messages that the broker stores late. */
-  private static final Duration LATE = Duration.ofSeconds(5);
+  private static final Duration LATE_STORE_WAIT = Duration.ofSeconds(5);
 
   private static final TransportConfig CONFIG =
       TransportConfig.of(BrokerAddress.parse("memory://simulation"))
@@ -36,9 +36,9 @@ final class SimulatedSystem {
   final Simulation plan;
 
   /** The gap store of the group; null in about half of the simulations. */
-  final @Nullable GapStore gaps;
+  final @Nullable GapStore gapStore;
 
-  private final SimulatedMachine ground;
+  private final SimulatedMachine simulatorMachine;
   private final List<SimulatedMachine> machines = new ArrayList<>();
   private final List<SimulatedProducer> producers = new ArrayList<>();
   private final List<SimulatedConsumer> consumers = new ArrayList<>();
@@ -48,11 +48,11 @@ final class SimulatedSystem {
     time = new VirtualTime(plan.seed());
     ledger = new Ledger(time);
     faultRates = new FaultRates(time);
-    ground = machine("the simulation");
-    broker = new SimulatedBroker(time, ground, ledger, plan.flaw());
-    broker.create(SimulatedBroker.TOPIC, LANES);
-    broker.create(SimulatedBroker.DEAD, 1);
-    gaps = time.chance(0.5) ? new InMemoryGapStore() : null;
+    simulatorMachine = newMachine("the simulation");
+    broker = new SimulatedBroker(time, simulatorMachine, ledger, plan.flaw());
+    broker.createTopic(SimulatedBroker.TOPIC, LANES);
+    broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
+    gapStore = time.chance(0.5) ? new InMemoryGapStore() : null;
     int messages = 20 + time.random().nextInt(40);
     for (int i = 0; i <= time.random().nextInt(2); i++) {
       producers.add(new SimulatedProducer("p" + i, this, messages));
@@ -62,44 +62,44 @@ final class SimulatedSystem {
     }
   }
 
-  SimulatedMachine machine(String name) {
+  SimulatedMachine newMachine(String name) {
     SimulatedMachine made =
         new SimulatedMachine(
-            name, time, failure -> ledger.wrong(name + ": a thread ended by " + failure));
+            name, time, failure -> ledger.recordViolation(name + ": a thread ended by " + failure));
     machines.add(made);
     return made;
   }
 
-  Connected connected(Transport seen, SimulatedMachine machine) {
+  Connected toConnected(Transport seen, SimulatedMachine machine) {
     return new Connected(seen, CONFIG, opened -> {}).machine(machine);
   }
 
   /** Runs a task that does not belong to a machine. */
-  void later(Duration delay, Runnable what) {
-    time.after(ground, delay, what);
+  void schedule(Duration delay, Runnable what) {
+    time.schedule(simulatorMachine, delay, what);
   }
 
-  SimulationResult play() {
-    return play(IsolationFlaw.NONE);
+  SimulationResult run() {
+    return run(IsolationFlaw.NONE);
   }
 
   /** Runs the simulation, with this flaw during its closing episode. */
-  SimulationResult play(IsolationFlaw flaw) {
-    producers.forEach(one -> later(time.upTo(100), one::start));
-    consumers.forEach(one -> later(time.upTo(100), one::start));
-    later(time.upTo(500), this::disturb);
-    must(this::isSent, "the producers send all they have");
-    faultRates.calmDown();
-    ledger.note("the simulation", "is calm");
-    must(this::isDrained, "all is processed");
-    time.run(() -> false, LATE);
-    must(this::isDrained, "all that came late is processed");
+  SimulationResult run(IsolationFlaw flaw) {
+    producers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));
+    consumers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));
+    schedule(time.randomDurationUpTo(500), this::injectRandomFault);
+    expectEventually(this::isAllSent, "the producers send all they have");
+    faultRates.endFaults();
+    ledger.logEvent("the simulation", "is calm");
+    expectEventually(this::isDrained, "all is processed");
+    time.runUntil(() -> false, LATE_STORE_WAIT);
+    expectEventually(this::isDrained, "all that came late is processed");
     producers.forEach(SimulatedProducer::close);
     consumers.forEach(SimulatedConsumer::close);
-    must(this::isClosed, "all are closed");
-    if (!ledger.hasWrongs()) {
-      broker.acquire(flaw);
-      playEpisode();
+    expectEventually(this::isClosed, "all are closed");
+    if (!ledger.hasViolations()) {
+      broker.setIsolationFlaw(flaw);
+      runRandomEpisode();
     }
     return finish();
   }
@@ -108,46 +108,47 @@ final class SimulatedSystem {
   SimulationResult finish() {
     ledger.audit();
     machines.forEach(time::crash); // so that no thread is left behind
-    return ledger.result(plan.seed());
+    return ledger.toResult(plan.seed());
   }
 
-  private void playEpisode() {
+  private void runRandomEpisode() {
     // A crash during a restart starts two processes, of which only the later one was closed.
     for (SimulatedMachine machine : machines) {
-      if (machine != ground) {
+      if (machine != simulatorMachine) {
         time.crash(machine);
-        broker.dropAllOf(machine);
+        broker.dropMembersOf(machine);
       }
     }
     switch (time.random().nextInt(3)) {
-      case 0 -> new FailingKey(this).play();
-      case 1 -> new SlowBroker(this).play();
+      case 0 -> new FailingKey(this).runEpisode();
+      case 1 -> new SlowBroker(this).runEpisode();
       default -> {}
     }
   }
 
-  private void must(BooleanSupplier holds, String what) {
-    must(holds, LONGEST, what);
+  private void expectEventually(BooleanSupplier holds, String what) {
+    expectEventually(holds, PHASE_TIMEOUT, what);
   }
 
   /**
    * Runs the simulation until the condition is true. If that takes too long, it records a violation
    * and returns false.
    */
-  boolean must(BooleanSupplier holds, Duration longest, String what) {
-    boolean held = time.run(holds, longest);
+  boolean expectEventually(BooleanSupplier holds, Duration timeout, String what) {
+    boolean held = time.runUntil(holds, timeout);
     if (!held) {
-      ledger.wrong("it does not come about that " + what + ", " + broker.unaccepted() + " left");
+      ledger.recordViolation(
+          "it does not come about that " + what + ", " + broker.unacceptedCount() + " left");
     }
     return held;
   }
 
-  private boolean isSent() {
+  private boolean isAllSent() {
     return producers.stream().allMatch(SimulatedProducer::isDone);
   }
 
   boolean isDrained() {
-    return broker.unaccepted() == 0 && ledger.allEnded();
+    return broker.unacceptedCount() == 0 && ledger.haveAllSendsEnded();
   }
 
   private boolean isClosed() {
@@ -155,8 +156,8 @@ final class SimulatedSystem {
         && consumers.stream().allMatch(SimulatedConsumer::isClosed);
   }
 
-  private void disturb() {
-    if (faultRates.isCalm()) {
+  private void injectRandomFault() {
+    if (faultRates.haveFaultsEnded()) {
       return;
     }
     SimulatedProducer producer = producers.get(time.random().nextInt(producers.size()));
@@ -165,19 +166,19 @@ final class SimulatedSystem {
       case 0 -> producer.crash();
       case 1, 2 -> consumer.crash();
       case 3 -> consumer.restart();
-      case 4 -> broker.dropOne();
-      case 5 -> broker.breakOne();
+      case 4 -> broker.dropRandomMember();
+      case 5 -> broker.breakRandomSubscription();
       case 6 -> {
-        producer.cut();
-        consumer.cut();
+        producer.cutConnection();
+        consumer.cutConnection();
       }
-      case 7 -> faultRates.slowDown(time.upTo(2_000));
+      case 7 -> faultRates.slowDown(time.randomDurationUpTo(2_000));
       default -> {
-        producers.forEach(SimulatedProducer::cut);
-        consumers.forEach(SimulatedConsumer::cut);
-        broker.restart(time.upTo(1_500));
+        producers.forEach(SimulatedProducer::cutConnection);
+        consumers.forEach(SimulatedConsumer::cutConnection);
+        broker.restart(time.randomDurationUpTo(1_500));
       }
     }
-    later(time.upTo(800), this::disturb);
+    schedule(time.randomDurationUpTo(800), this::injectRandomFault);
   }
 }

@@ -40,18 +40,18 @@ final class SimulatedTimer extends AbstractExecutorService implements ScheduledE
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
     Scheduled scheduled = new Scheduled();
-    later(scheduled, unit.toNanos(delay), task);
+    scheduleOnce(scheduled, unit.toNanos(delay), task);
     return scheduled;
   }
 
-  private void later(Scheduled scheduled, long nanos, Runnable task) {
+  private void scheduleOnce(Scheduled scheduled, long nanos, Runnable task) {
     Runnable unlessOver =
         () -> {
           if (!shutdown && !scheduled.isCancelled()) {
             task.run();
           }
         };
-    machine.time().after(machine, Duration.ofNanos(nanos), unlessOver);
+    machine.time().schedule(machine, Duration.ofNanos(nanos), unlessOver);
   }
 
   @Override
@@ -74,17 +74,18 @@ final class SimulatedTimer extends AbstractExecutorService implements ScheduledE
   public ScheduledFuture<?> scheduleWithFixedDelay(
       Runnable task, long initial, long delay, TimeUnit unit) {
     Scheduled scheduled = new Scheduled();
-    again(scheduled, unit.toNanos(initial), unit.toNanos(delay), task);
+    scheduleRepeating(scheduled, unit.toNanos(initial), unit.toNanos(delay), task);
     return scheduled;
   }
 
-  private void again(Scheduled scheduled, long first, long next, Runnable task) {
-    later(
+  private void scheduleRepeating(
+      Scheduled scheduled, long initialNanos, long periodNanos, Runnable task) {
+    scheduleOnce(
         scheduled,
-        first,
+        initialNanos,
         () -> {
           task.run();
-          again(scheduled, next, next, task);
+          scheduleRepeating(scheduled, periodNanos, periodNanos, task);
         });
   }
 

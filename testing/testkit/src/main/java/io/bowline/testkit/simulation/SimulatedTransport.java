@@ -29,12 +29,12 @@ final class SimulatedTransport implements Transport {
   private final SimulatedMachine machine;
   private final VirtualTime time;
   private final FaultRates faultRates;
-  private final Map<String, Long> lastArrivals = new HashMap<>();
+  private final Map<String, Long> lastArrivalNanosByLane = new HashMap<>();
   private final List<Sending> inFlight = new ArrayList<>();
 
-  private boolean refuses;
+  private boolean refusesSomeSends;
   private boolean isolated;
-  private Predicate<Outgoing> unacceptable = message -> false;
+  private Predicate<Outgoing> refusedAtOnce = message -> false;
 
   private static final class Sending {
     final Outgoing message;
@@ -55,8 +55,8 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public int lanes(String topic) {
-    machine.pass(time.upTo(3));
-    if (isAway()) {
+    machine.passTime(time.randomDurationUpTo(3));
+    if (isBrokerUnreachable()) {
       throw new TransportException(Verdict.UNKNOWN, "The broker is down");
     }
     return broker.lanes(topic).size();
@@ -65,55 +65,55 @@ final class SimulatedTransport implements Transport {
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
     machine.checkAlive();
-    if (unacceptable.test(message)) {
+    if (refusedAtOnce.test(message)) {
       return CompletableFuture.failedFuture(TransportException.ofMessage("It is too large", null));
     }
     Sending sending = new Sending(message);
     inFlight.add(sending);
     String lane = message.topic() + "/" + message.lane();
-    long arrival = time.nanos() + time.upTo(faultRates.latencyMillis()).toNanos();
-    arrival = Math.max(arrival, lastArrivals.getOrDefault(lane, 0L) + 1);
-    lastArrivals.put(lane, arrival);
-    Duration delay = Duration.ofNanos(arrival - time.nanos());
+    long arrival = time.nowNanos() + time.randomDurationUpTo(faultRates.latencyMillis()).toNanos();
+    arrival = Math.max(arrival, lastArrivalNanosByLane.getOrDefault(lane, 0L) + 1);
+    lastArrivalNanosByLane.put(lane, arrival);
+    Duration delay = Duration.ofNanos(arrival - time.nowNanos());
     // What is on its way arrives also if its sender crashes meanwhile.
-    time.after(broker.machine(), delay, () -> arrive(sending));
+    time.schedule(broker.machine(), delay, () -> onArrivalAtBroker(sending));
     return sending.answer;
   }
 
-  private void arrive(Sending sending) {
+  private void onArrivalAtBroker(Sending sending) {
     if (sending.answer.isDone()) {
       return; // the connection was cut meanwhile, which lost or stored the message
     }
-    if (isAway() && faultRates.onlyCuts()) {
-      cut();
+    if (isBrokerUnreachable() && faultRates.failsOnlyByCuts()) {
+      cutConnection();
       return;
     }
-    if (isAway()) {
-      fail(sending, Verdict.NOT_STORED, Duration.ZERO);
+    if (isBrokerUnreachable()) {
+      failLater(sending, Verdict.NOT_STORED, Duration.ZERO);
       return;
     }
-    if (keepsOrderAfterRefusal() && !faultRates.isCalm() && time.chance(0.05)) {
-      refuse(sending);
+    if (keepsOrderAfterRefusal() && !faultRates.haveFaultsEnded() && time.chance(0.05)) {
+      refuseAndFailLaterSends(sending);
       return;
     }
     sending.arrived = true;
-    meet(faultRates.fate(), sending);
+    applyFate(faultRates.drawSendFate(), sending);
   }
 
   /**
    * Makes this transport keep the strictest order and refuse some sends, provided that sends
    * otherwise fail only with their connection.
    */
-  void refuseSome() {
-    refuses = faultRates.onlyCuts();
+  void enableRefusals() {
+    refusesSomeSends = faultRates.failsOnlyByCuts();
   }
 
   /** Refuses these messages at once, as a client does with one that is too large. */
   void refuseAtOnce(Predicate<Outgoing> which) {
-    unacceptable = which;
+    refusedAtOnce = which;
   }
 
-  private void refuse(Sending sending) {
+  private void refuseAndFailLaterSends(Sending sending) {
     List<Sending> later =
         inFlight.stream()
             .filter(one -> !one.arrived && one.message.lane() == sending.message.lane())
@@ -121,56 +121,58 @@ final class SimulatedTransport implements Transport {
     later.forEach(one -> failNow(one, one == sending ? Verdict.REFUSED : Verdict.NOT_STORED));
   }
 
-  private void meet(FaultRates.Fate fate, Sending sending) {
+  private void applyFate(FaultRates.Fate fate, Sending sending) {
     switch (fate) {
       case STORED -> {
-        store(sending);
-        confirm(sending);
+        storeAtBroker(sending);
+        confirmLater(sending);
       }
       case LOST -> {
         if (broker.flaw() == BrokerFlaw.CONFIRMS_WHAT_IT_LOST) {
-          confirm(sending);
+          confirmLater(sending);
         } else {
-          fail(sending, Verdict.UNKNOWN, time.upTo(500));
+          failLater(sending, Verdict.UNKNOWN, time.randomDurationUpTo(500));
         }
       }
       case CONFIRM_LOST -> {
-        store(sending);
+        storeAtBroker(sending);
         boolean lies = broker.flaw() == BrokerFlaw.REFUSES_WHAT_IT_STORED;
-        fail(sending, lies ? Verdict.REFUSED : Verdict.UNKNOWN, time.upTo(500));
+        failLater(sending, lies ? Verdict.REFUSED : Verdict.UNKNOWN, time.randomDurationUpTo(500));
       }
-      case BUSY -> fail(sending, Verdict.NOT_STORED, time.upTo(3));
+      case BUSY -> failLater(sending, Verdict.NOT_STORED, time.randomDurationUpTo(3));
       case STORED_TWICE -> {
-        store(sending);
-        time.after(broker.machine(), time.upTo(200), () -> store(sending));
-        confirm(sending);
+        storeAtBroker(sending);
+        time.schedule(broker.machine(), time.randomDurationUpTo(200), () -> storeAtBroker(sending));
+        confirmLater(sending);
       }
       case STORED_LATE -> {
-        fail(sending, Verdict.UNKNOWN, time.upTo(20));
-        time.after(broker.machine(), time.upTo(3_000), () -> store(sending));
+        failLater(sending, Verdict.UNKNOWN, time.randomDurationUpTo(20));
+        time.schedule(
+            broker.machine(), time.randomDurationUpTo(3_000), () -> storeAtBroker(sending));
       }
     }
   }
 
-  private void store(Sending sending) {
+  private void storeAtBroker(Sending sending) {
     broker.store(sending.message, sending.answer.isDone());
   }
 
-  private void confirm(Sending sending) {
+  private void confirmLater(Sending sending) {
     Outgoing message = sending.message;
-    String position = Long.toString(broker.lanes(message.topic()).get(message.lane()).next - 1);
+    String position =
+        Long.toString(broker.lanes(message.topic()).get(message.lane()).nextOffset - 1);
     Receipt receipt = new Receipt(message.messageId(), message.topic(), message.lane(), position);
-    time.after(
+    time.schedule(
         machine,
-        time.upTo(faultRates.latencyMillis()),
+        time.randomDurationUpTo(faultRates.latencyMillis()),
         () -> {
           inFlight.remove(sending);
           sending.answer.complete(receipt);
         });
   }
 
-  private void fail(Sending sending, Verdict verdict, Duration delay) {
-    time.after(machine, delay, () -> failNow(sending, verdict));
+  private void failLater(Sending sending, Verdict verdict, Duration delay) {
+    time.schedule(machine, delay, () -> failNow(sending, verdict));
   }
 
   private void failNow(Sending sending, Verdict verdict) {
@@ -179,53 +181,53 @@ final class SimulatedTransport implements Transport {
   }
 
   /** Cuts the connection: the first part of the sends in flight is stored, without any answer. */
-  void cut() {
+  void cutConnection() {
     List<Sending> cut = List.copyOf(inFlight);
     int stored = cut.isEmpty() ? 0 : time.random().nextInt(cut.size() + 1);
     for (int i = 0; i < cut.size(); i++) {
-      if (i < stored && !cut.get(i).arrived && !isAway()) {
-        store(cut.get(i));
+      if (i < stored && !cut.get(i).arrived && !isBrokerUnreachable()) {
+        storeAtBroker(cut.get(i));
       }
     }
     cut.forEach(sending -> failNow(sending, Verdict.UNKNOWN));
   }
 
   /** Sets whether the sends and lookups of this client fail, while other clients work. */
-  void isolate(boolean fromBroker) {
+  void setIsolated(boolean fromBroker) {
     isolated = fromBroker;
   }
 
-  private boolean isAway() {
+  private boolean isBrokerUnreachable() {
     return isolated || broker.isDown();
   }
 
-  int inFlight() {
+  int inFlightCount() {
     return inFlight.size();
   }
 
   @Override
   public boolean keepsStrictOrder() {
-    return refuses;
+    return refusesSomeSends;
   }
 
   @Override
   public boolean keepsOrderAfterRefusal() {
-    return refuses;
+    return refusesSomeSends;
   }
 
   @Override
   public boolean keepsPipelinedOrder() {
-    return faultRates.onlyCuts();
+    return faultRates.failsOnlyByCuts();
   }
 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
-    machine.pass(time.upTo(3));
+    machine.passTime(time.randomDurationUpTo(3));
     if (broker.isDown()) {
       throw new TransportException(Verdict.UNKNOWN, "The broker is down");
     }
     SimulatedSubscription member = new SimulatedSubscription(broker, machine, spec, lanes);
-    broker.join(member);
+    broker.addMember(member);
     return member;
   }
 
@@ -244,6 +246,6 @@ final class SimulatedTransport implements Transport {
   @Override
   public void close() {
     machine.checkAlive();
-    broker.dropAllOf(machine);
+    broker.dropMembersOf(machine);
   }
 }

@@ -57,7 +57,7 @@ public record Simulation(
    */
   public SimulationResult run() {
     try {
-      return new SimulatedSystem(this).play();
+      return new SimulatedSystem(this).run();
     } catch (RuntimeException | Error failure) {
       throw new IllegalStateException("The simulation of seed " + seed + " ended early", failure);
     }

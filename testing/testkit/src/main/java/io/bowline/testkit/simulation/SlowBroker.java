@@ -36,75 +36,77 @@ final class SlowBroker implements Transport {
   private final VirtualTime time;
   private final SimulatedMachine machine;
   private final long nanosPerSend;
-  private final boolean pipelines;
-  private final Set<String> stored = new HashSet<>();
-  private int copies;
-  private int ended;
-  private long busyUntil;
-  private boolean over;
+  private final boolean pipelined;
+  private final Set<String> storedIds = new HashSet<>();
+  private int duplicateCount;
+  private int completedSends;
+  private long busyUntilNanos;
+  private boolean episodeEnded;
 
   SlowBroker(SimulatedSystem system) {
     this.system = system;
     this.time = system.time;
-    this.machine = system.machine("bursting");
-    this.nanosPerSend = time.upTo(100).plusMillis(100).toNanos();
-    this.pipelines = time.chance(0.5);
+    this.machine = system.newMachine("bursting");
+    this.nanosPerSend = time.randomDurationUpTo(100).plusMillis(100).toNanos();
+    this.pipelined = time.chance(0.5);
   }
 
-  void play() {
-    system.ledger.episode("slow brokers");
-    machine.start(this::burst, machine.name);
-    system.must(() -> over, Duration.ofMinutes(3), "the burst to a slow broker ends");
+  void runEpisode() {
+    system.ledger.recordEpisode("slow brokers");
+    machine.start(this::sendBurstAndCheck, machine.name);
+    system.expectEventually(
+        () -> episodeEnded, Duration.ofMinutes(3), "the burst to a slow broker ends");
   }
 
-  private void burst() {
+  private void sendBurstAndCheck() {
     long count = 2 * CONFIG.confirmTimeout().toNanos() / nanosPerSend;
     Keys keys = new Keys(time);
     boolean ownKeys = time.chance(0.5);
     ReliableProducer producer =
         new ProducerBuilder(
                 new Connected(this, CONFIG, opened -> {}).machine(machine), machine.name)
-            .order(pipelines ? Order.PIPELINED : Order.STRICT)
+            .order(pipelined ? Order.PIPELINED : Order.STRICT)
             .open();
     for (int i = 0; i < count; i++) {
       String key = ownKeys ? "k" + i : keys.next();
       Message message = Message.to("bulk").id("bulk-" + i).key(key).text("work");
-      var unused = producer.send(message).whenComplete((receipt, failure) -> ended++);
+      var unused = producer.send(message).whenComplete((receipt, failure) -> completedSends++);
     }
-    time.await(() -> ended == count, Duration.ofDays(1));
+    time.await(() -> completedSends == count, Duration.ofDays(1));
     SendReport report = producer.close(Duration.ofSeconds(1));
     if (report.confirmed() != count) {
-      system.ledger.wrong(
+      system.ledger.recordViolation(
           "%d sends are UNKNOWN and %d REJECTED while the broker is only slow"
               .formatted(report.unknown(), report.rejected()));
     }
-    if (copies > 0) {
-      system.ledger.wrong(copies + " messages are sent again while the broker is only slow");
+    if (duplicateCount > 0) {
+      system.ledger.recordViolation(
+          duplicateCount + " messages are sent again while the broker is only slow");
     }
-    over = true;
+    episodeEnded = true;
   }
 
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
     CompletableFuture<Receipt> answer = new CompletableFuture<>();
-    busyUntil = Math.max(busyUntil, time.nanos()) + nanosPerSend;
-    Duration wait = Duration.ofNanos(busyUntil - time.nanos());
-    system.ledger.note(machine.name, "hands over " + message.messageId() + ", to wait " + wait);
-    copies += stored.add(message.messageId()) ? 0 : 1;
+    busyUntilNanos = Math.max(busyUntilNanos, time.nowNanos()) + nanosPerSend;
+    Duration wait = Duration.ofNanos(busyUntilNanos - time.nowNanos());
+    system.ledger.logEvent(machine.name, "hands over " + message.messageId() + ", to wait " + wait);
+    duplicateCount += storedIds.add(message.messageId()) ? 0 : 1;
     Receipt receipt = new Receipt(message.messageId(), message.topic(), message.lane(), "?");
-    time.after(machine, wait, () -> answer.complete(receipt));
-    boolean hasty = system.broker.has(IsolationFlaw.TIMES_OUT_WHILE_IT_ANSWERS);
+    time.schedule(machine, wait, () -> answer.complete(receipt));
+    boolean hasty = system.broker.hasFlaw(IsolationFlaw.TIMES_OUT_WHILE_IT_ANSWERS);
     Duration timeout = hasty ? Duration.ofNanos(2 * nanosPerSend) : CONFIG.confirmTimeout();
     if (wait.compareTo(timeout) > 0) {
       TransportException late = new TransportException(Verdict.UNKNOWN, "no confirm in time");
-      time.after(machine, timeout, () -> answer.completeExceptionally(late));
+      time.schedule(machine, timeout, () -> answer.completeExceptionally(late));
     }
     return answer;
   }
 
   @Override
   public boolean keepsPipelinedOrder() {
-    return pipelines;
+    return pipelined;
   }
 
   @Override

@@ -20,21 +20,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class VirtualTime {
   /** The longest time for a thread to start or continue: 200 µs. */
-  private static final int SWITCH_NANOS = 200_000;
+  private static final int MAX_SWITCH_NANOS = 200_000;
 
   private final Random random;
   private final PriorityQueue<Event> events =
-      new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
-  private final List<Fiber> waiting = new ArrayList<>();
+      new PriorityQueue<>(
+          Comparator.comparingLong(Event::dueNanos).thenComparingLong(Event::number));
+  private final List<Fiber> waitingFibers = new ArrayList<>();
 
   /** The events that have become due on each frozen machine. */
-  private final Map<SimulatedMachine, List<Event>> frozen = new HashMap<>();
+  private final Map<SimulatedMachine, List<Event>> dueEventsByFrozenMachine = new HashMap<>();
 
-  private @Nullable Fiber running;
-  private long now;
-  private long numbers;
+  private @Nullable Fiber runningFiber;
+  private long nowNanos;
+  private long nextEventNumber;
 
-  private record Event(long at, long number, SimulatedMachine machine, Runnable task) {}
+  private record Event(long dueNanos, long number, SimulatedMachine machine, Runnable task) {}
 
   VirtualTime(long seed) {
     // Random's first number is nearly the same for neighbouring seeds, so the seed is mixed.
@@ -43,11 +44,11 @@ final class VirtualTime {
 
   /** Whether the caller is a simulated thread, and not a task of a timer. */
   boolean canWait() {
-    return running != null;
+    return runningFiber != null;
   }
 
-  long nanos() {
-    return now;
+  long nowNanos() {
+    return nowNanos;
   }
 
   Random random() {
@@ -55,7 +56,7 @@ final class VirtualTime {
   }
 
   /** A random duration up to this many milliseconds. */
-  Duration upTo(int millis) {
+  Duration randomDurationUpTo(int millis) {
     return Duration.ofNanos((long) (random.nextDouble() * millis * 1_000_000));
   }
 
@@ -67,17 +68,18 @@ final class VirtualTime {
   /**
    * Runs a task after a delay, unless its machine has crashed by then. The task must never wait.
    */
-  void after(SimulatedMachine machine, Duration delay, Runnable task) {
-    events.add(new Event(now + Math.max(0, delay.toNanos()), numbers++, machine, task));
+  void schedule(SimulatedMachine machine, Duration delay, Runnable task) {
+    events.add(
+        new Event(nowNanos + Math.max(0, delay.toNanos()), nextEventNumber++, machine, task));
   }
 
   /** Starts a simulated thread on a machine. */
-  void begin(SimulatedMachine machine, Runnable work) {
-    after(machine, soon(), () -> resume(new Fiber(machine, work)));
+  void startFiber(SimulatedMachine machine, Runnable work) {
+    schedule(machine, randomSwitchDelay(), () -> resumeFiber(new Fiber(machine, work)));
   }
 
-  private Duration soon() {
-    return Duration.ofNanos(random.nextInt(SWITCH_NANOS));
+  private Duration randomSwitchDelay() {
+    return Duration.ofNanos(random.nextInt(MAX_SWITCH_NANOS));
   }
 
   /**
@@ -85,7 +87,7 @@ final class VirtualTime {
    * Called on a fiber.
    */
   boolean await(BooleanSupplier until, Duration longest) {
-    Fiber me = running;
+    Fiber me = runningFiber;
     if (me == null) {
       throw new IllegalStateException("What is no fiber cannot wait");
     }
@@ -93,76 +95,76 @@ final class VirtualTime {
     if (until.getAsBoolean()) {
       return true;
     }
-    long wait = me.waitFor(until);
-    waiting.add(me);
+    long wait = me.beginWait(until);
+    waitingFibers.add(me);
     if (longest.compareTo(Duration.ofDays(1)) < 0) {
-      after(me.machine, longest, () -> wake(me, wait));
+      schedule(me.machine, longest, () -> wakeIfStillWaiting(me, wait));
     }
-    running = null;
-    me.pass();
+    runningFiber = null;
+    me.suspend();
     return until.getAsBoolean();
   }
 
-  private void wake(Fiber fiber, long wait) {
-    if (fiber.isIn(wait) && waiting.remove(fiber)) {
-      resume(fiber);
+  private void wakeIfStillWaiting(Fiber fiber, long wait) {
+    if (fiber.isInWait(wait) && waitingFibers.remove(fiber)) {
+      resumeFiber(fiber);
     }
   }
 
-  private void resume(Fiber fiber) {
-    Fiber before = running;
-    running = fiber;
-    fiber.run();
-    running = before;
+  private void resumeFiber(Fiber fiber) {
+    Fiber before = runningFiber;
+    runningFiber = fiber;
+    fiber.runUntilSuspended();
+    runningFiber = before;
   }
 
   /** Crashes a machine at its present point. */
   void crash(SimulatedMachine machine) {
     machine.alive = false;
-    for (Fiber fiber : List.copyOf(waiting)) {
-      if (fiber.machine == machine && waiting.remove(fiber)) {
-        resume(fiber); // the fiber leaves its wait by throwing Crash
+    for (Fiber fiber : List.copyOf(waitingFibers)) {
+      if (fiber.machine == machine && waitingFibers.remove(fiber)) {
+        resumeFiber(fiber); // the fiber leaves its wait by throwing Crash
       }
     }
   }
 
   /** Stops the threads and timers of a machine, while its clock goes on. */
   void freeze(SimulatedMachine machine) {
-    frozen.putIfAbsent(machine, new ArrayList<>());
+    dueEventsByFrozenMachine.putIfAbsent(machine, new ArrayList<>());
   }
 
   /** Continues a machine if it is frozen. */
   void thaw(SimulatedMachine machine) {
-    List<Event> due = frozen.remove(machine);
+    List<Event> due = dueEventsByFrozenMachine.remove(machine);
     if (due != null) {
-      due.forEach(event -> after(machine, soon(), event.task));
+      due.forEach(event -> schedule(machine, randomSwitchDelay(), event.task));
     }
   }
 
   boolean isFrozen(SimulatedMachine machine) {
-    return frozen.containsKey(machine);
+    return dueEventsByFrozenMachine.containsKey(machine);
   }
 
   /** Whether a thread of this machine waits. */
-  boolean hasThreads(SimulatedMachine machine) {
-    return waiting.stream().anyMatch(fiber -> fiber.machine == machine);
+  boolean hasWaitingThreads(SimulatedMachine machine) {
+    return waitingFibers.stream().anyMatch(fiber -> fiber.machine == machine);
   }
 
   /**
    * Continues until the condition is true, at most this long; returns whether it is. Not called on
    * a fiber.
    */
-  boolean run(BooleanSupplier until, Duration longest) {
-    long end = now + longest.toNanos();
+  boolean runUntil(BooleanSupplier until, Duration longest) {
+    long end = nowNanos + longest.toNanos();
     while (!until.getAsBoolean()) {
       Event next = events.peek();
-      if (next == null || next.at > end) {
-        now = end;
+      if (next == null || next.dueNanos > end) {
+        nowNanos = end;
         return false;
       }
       events.remove();
-      now = next.at;
-      List<Event> held = frozen.get(next.machine);
+      nowNanos = next.dueNanos;
+      List<Event> held = dueEventsByFrozenMachine.get(next.machine);
       if (held != null) {
         held.add(next);
       } else if (next.machine.alive) {
@@ -174,10 +176,10 @@ final class VirtualTime {
   }
 
   private void wakeRunnable() {
-    for (Fiber fiber : waiting) {
-      if (fiber.mayGoOn()) {
-        long wait = fiber.woken();
-        after(fiber.machine, soon(), () -> wake(fiber, wait));
+    for (Fiber fiber : waitingFibers) {
+      if (fiber.canWake()) {
+        long wait = fiber.markWoken();
+        schedule(fiber.machine, randomSwitchDelay(), () -> wakeIfStillWaiting(fiber, wait));
       }
     }
   }

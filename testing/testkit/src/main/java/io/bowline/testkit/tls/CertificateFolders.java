@@ -23,18 +23,18 @@ import java.util.stream.Stream;
  */
 final class CertificateFolders {
   /** The file with the password of the stores. */
-  static final String PASSWORD = "password";
+  static final String PASSWORD_FILE = "password";
 
   /** How long certificates are kept: much shorter than their validity of 30 days. */
-  private static final Duration KEPT = Duration.ofDays(7);
+  private static final Duration MAX_CACHE_AGE = Duration.ofDays(7);
 
   /** Increase this number when the output of {@link CertificateMaker} changes. */
-  private static final String NAME = "test-certificates-1";
+  private static final String CACHE_FOLDER_NAME = "test-certificates-1";
 
   private CertificateFolders() {}
 
   /** New or kept certificates, in a folder that is deleted when the JVM ends. */
-  static TestCertificates copy() {
+  static TestCertificates createForThisJvm() {
     try {
       Path folder = Files.createTempDirectory("bowline-certificates-");
       Runtime.getRuntime()
@@ -44,11 +44,11 @@ final class CertificateFolders {
       folder.toFile().setReadable(true, false);
       Optional<Path> root = Optional.ofNullable(System.getProperty("bowline.root")).map(Path::of);
       if (root.isPresent()) {
-        copyKept(root.get().resolve("target"), folder);
+        copyFromCache(root.get().resolve("target"), folder);
       } else {
         CertificateMaker.makeIn(folder);
       }
-      return new TestCertificates(folder, Files.readString(folder.resolve(PASSWORD)));
+      return new TestCertificates(folder, Files.readString(folder.resolve(PASSWORD_FILE)));
     } catch (IOException | GeneralSecurityException e) {
       throw new IllegalStateException("Creating certificates for tests", e);
     }
@@ -58,33 +58,33 @@ final class CertificateFolders {
    * Copies the certificates that are kept in a folder; creates them first if they are missing or
    * old.
    */
-  static void copyKept(Path parent, Path to) throws IOException, GeneralSecurityException {
+  static void copyFromCache(Path parent, Path to) throws IOException, GeneralSecurityException {
     Files.createDirectories(parent);
-    Path kept = parent.resolve(NAME);
+    Path kept = parent.resolve(CACHE_FOLDER_NAME);
     try (FileChannel file =
             FileChannel.open(
-                parent.resolve(NAME + ".lock"),
+                parent.resolve(CACHE_FOLDER_NAME + ".lock"),
                 StandardOpenOption.CREATE,
                 StandardOpenOption.WRITE);
         FileLock lock = file.lock()) {
       if (!lock.isValid() || !isFresh(kept)) {
         Folders.delete(kept);
-        Path made = Files.createTempDirectory(parent, NAME + "-");
+        Path made = Files.createTempDirectory(parent, CACHE_FOLDER_NAME + "-");
         CertificateMaker.makeIn(made);
         // The move is atomic, so a JVM that is killed meanwhile leaves nothing under this name.
         Files.move(made, kept, StandardCopyOption.ATOMIC_MOVE);
       }
-      copy(kept, to);
+      copyFiles(kept, to);
     }
   }
 
   private static boolean isFresh(Path kept) throws IOException {
-    Path last = kept.resolve(PASSWORD);
+    Path last = kept.resolve(PASSWORD_FILE);
     return Files.exists(last)
-        && Files.getLastModifiedTime(last).toInstant().isAfter(Instant.now().minus(KEPT));
+        && Files.getLastModifiedTime(last).toInstant().isAfter(Instant.now().minus(MAX_CACHE_AGE));
   }
 
-  private static void copy(Path from, Path to) throws IOException {
+  private static void copyFiles(Path from, Path to) throws IOException {
     try (Stream<Path> files = Files.list(from)) {
       for (Path each : files.toList()) {
         Files.copy(each, to.resolve(each.getFileName()));

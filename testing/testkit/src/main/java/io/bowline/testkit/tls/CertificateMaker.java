@@ -22,16 +22,16 @@ import java.util.List;
 /** Creates all keys in one store by keytool, and exports the files for brokers and clients. */
 final class CertificateMaker {
   private static final String PASSWORD_VARIABLE = "BOWLINE_TEST_PASSWORD";
-  private static final String HERE = "san=dns:localhost,ip:127.0.0.1";
-  private static final String LETTERS = "abcdefghijkmnpqrstuvwxyz23456789";
+  private static final String LOCALHOST_SAN = "san=dns:localhost,ip:127.0.0.1";
+  private static final String PASSWORD_ALPHABET = "abcdefghijkmnpqrstuvwxyz23456789";
 
   private final Path folder;
-  private final Path all;
+  private final Path combinedKeyStore;
   private final String password;
 
   private CertificateMaker(Path folder) {
     this.folder = folder;
-    this.all = folder.resolve("all.p12");
+    this.combinedKeyStore = folder.resolve("all.p12");
     this.password = randomPassword();
   }
 
@@ -39,37 +39,42 @@ final class CertificateMaker {
   static void makeIn(Path folder) throws IOException, GeneralSecurityException {
     CertificateMaker maker = new CertificateMaker(folder);
     maker.makeKeys();
-    maker.write();
-    Files.writeString(folder.resolve(CertificateFolders.PASSWORD), maker.password);
+    maker.exportFiles();
+    Files.writeString(folder.resolve(CertificateFolders.PASSWORD_FILE), maker.password);
   }
 
   private static String randomPassword() {
     SecureRandom random = new SecureRandom();
     StringBuilder password = new StringBuilder();
-    random.ints(32, 0, LETTERS.length()).forEach(i -> password.append(LETTERS.charAt(i)));
+    random
+        .ints(32, 0, PASSWORD_ALPHABET.length())
+        .forEach(i -> password.append(PASSWORD_ALPHABET.charAt(i)));
     return password.toString();
   }
 
   private void makeKeys() throws IOException {
-    key("ca", "CN=Bowline test authority", "-ext", "bc:c=ca:true", "-validity", "30");
-    key("other", "CN=Another authority", "-ext", "bc:c=ca:true", "-validity", "30");
-    key("server", "CN=localhost", "-signer", "ca", "-ext", HERE, "-validity", "30");
-    key("untrusted", "CN=localhost", "-signer", "other", "-ext", HERE, "-validity", "30");
-    key(
+    generateKeyPair("ca", "CN=Bowline test authority", "-ext", "bc:c=ca:true", "-validity", "30");
+    generateKeyPair("other", "CN=Another authority", "-ext", "bc:c=ca:true", "-validity", "30");
+    generateKeyPair(
+        "server", "CN=localhost", "-signer", "ca", "-ext", LOCALHOST_SAN, "-validity", "30");
+    generateKeyPair(
+        "untrusted", "CN=localhost", "-signer", "other", "-ext", LOCALHOST_SAN, "-validity", "30");
+    generateKeyPair(
         "expired",
         "CN=localhost",
         "-signer",
         "ca",
         "-ext",
-        HERE,
+        LOCALHOST_SAN,
         "-startdate",
         "-11d",
         "-validity",
         "10");
-    key("client", "CN=" + TestCertificates.CLIENT_NAME, "-signer", "ca", "-validity", "30");
+    generateKeyPair(
+        "client", "CN=" + TestCertificates.CLIENT_NAME, "-signer", "ca", "-validity", "30");
   }
 
-  private void key(String alias, String name, String... options) throws IOException {
+  private void generateKeyPair(String alias, String name, String... options) throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -82,7 +87,7 @@ final class CertificateMaker {
                 "-storetype",
                 "PKCS12",
                 "-keystore",
-                all.toString(),
+                combinedKeyStore.toString(),
                 "-storepass:env",
                 PASSWORD_VARIABLE,
                 "-alias",
@@ -102,56 +107,57 @@ final class CertificateMaker {
     }
   }
 
-  private void write() throws IOException, GeneralSecurityException {
+  private void exportFiles() throws IOException, GeneralSecurityException {
     KeyStore made = KeyStore.getInstance("PKCS12");
-    try (InputStream in = Files.newInputStream(all)) {
+    try (InputStream in = Files.newInputStream(combinedKeyStore)) {
       made.load(in, password.toCharArray());
     }
     for (String alias : List.of("server", "untrusted", "expired", "client")) {
       writeIdentity(alias, made);
     }
     Certificate authority = made.getCertificate("ca");
-    Files.writeString(folder.resolve("ca.pem"), pem("CERTIFICATE", authority.getEncoded()));
+    Files.writeString(folder.resolve("ca.pem"), toPem("CERTIFICATE", authority.getEncoded()));
     writeTrust("trust.p12", authority);
     writeTrust("other-trust.p12", made.getCertificate("other"));
-    Files.delete(all);
+    Files.delete(combinedKeyStore);
   }
 
   private void writeIdentity(String alias, KeyStore made)
       throws IOException, GeneralSecurityException {
     Key key = made.getKey(alias, password.toCharArray());
     Certificate[] chain = made.getCertificateChain(alias);
-    KeyStore store = empty();
+    KeyStore store = emptyKeyStore();
     store.setKeyEntry(alias, key, password.toCharArray(), chain);
-    store(alias + ".p12", store);
+    writeKeyStore(alias + ".p12", store);
     StringBuilder certificates = new StringBuilder();
     for (Certificate certificate : chain) {
-      certificates.append(pem("CERTIFICATE", certificate.getEncoded()));
+      certificates.append(toPem("CERTIFICATE", certificate.getEncoded()));
     }
     Files.writeString(folder.resolve(alias + ".pem"), certificates);
-    Files.writeString(folder.resolve(alias + ".key"), pem("PRIVATE KEY", key.getEncoded()));
+    Files.writeString(folder.resolve(alias + ".key"), toPem("PRIVATE KEY", key.getEncoded()));
   }
 
   private void writeTrust(String file, Certificate authority)
       throws IOException, GeneralSecurityException {
-    KeyStore store = empty();
+    KeyStore store = emptyKeyStore();
     store.setCertificateEntry("authority", authority);
-    store(file, store);
+    writeKeyStore(file, store);
   }
 
-  private static KeyStore empty() throws IOException, GeneralSecurityException {
+  private static KeyStore emptyKeyStore() throws IOException, GeneralSecurityException {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
     return store;
   }
 
-  private void store(String file, KeyStore store) throws IOException, GeneralSecurityException {
+  private void writeKeyStore(String file, KeyStore store)
+      throws IOException, GeneralSecurityException {
     try (OutputStream out = Files.newOutputStream(folder.resolve(file))) {
       store.store(out, password.toCharArray());
     }
   }
 
-  private static String pem(String type, byte[] content) {
+  private static String toPem(String type, byte[] content) {
     String text = Base64.getMimeEncoder(64, "\n".getBytes(US_ASCII)).encodeToString(content);
     return "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
   }

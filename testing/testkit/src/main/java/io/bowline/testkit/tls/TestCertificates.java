@@ -26,7 +26,7 @@ public final class TestCertificates {
   }
 
   private static final class OfThisJvm {
-    static final TestCertificates MADE = CertificateFolders.copy();
+    static final TestCertificates INSTANCE = CertificateFolders.createForThisJvm();
   }
 
   /**
@@ -37,7 +37,7 @@ public final class TestCertificates {
    * @throws IllegalStateException if keytool fails, with its output
    */
   public static TestCertificates get() {
-    return OfThisJvm.MADE;
+    return OfThisJvm.INSTANCE;
   }
 
   /**
@@ -51,22 +51,22 @@ public final class TestCertificates {
 
   /** A valid server certificate. */
   public Identity server() {
-    return identity("server");
+    return identityNamed("server");
   }
 
   /** A server certificate that expired a day ago. */
   public Identity expired() {
-    return identity("expired");
+    return identityNamed("expired");
   }
 
   /** A server certificate of an authority that is not trusted. */
   public Identity untrusted() {
-    return identity("untrusted");
+    return identityNamed("untrusted");
   }
 
   /** A valid client certificate. */
   public Identity client() {
-    return identity("client");
+    return identityNamed("client");
   }
 
   /** The trusted authority's certificate, PEM. */
@@ -89,7 +89,7 @@ public final class TestCertificates {
     return password;
   }
 
-  private Identity identity(String name) {
+  private Identity identityNamed(String name) {
     return new Identity(
         folder.resolve(name + ".p12"),
         folder.resolve(name + ".pem"),

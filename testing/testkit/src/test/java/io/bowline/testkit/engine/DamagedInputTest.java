@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine;
 
-import static io.bowline.testkit.engine.Mutations.accepted;
+import static io.bowline.testkit.engine.Mutations.tryParse;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -52,7 +52,7 @@ class DamagedInputTest {
 
   @Test
   void anAcceptedStampIsWrittenAndReadUnchanged() {
-    mutations.ofText(
+    mutations.checkTextVariants(
         "1;i=01%208f;s=shop;e=19aa;k=17;w=2-3;l=3;n=409;u=2;x=4-5,7-9;o=1;p=18;d=3632",
         text -> {
           Received message = received(Map.of(StampCodec.HEADER, text));
@@ -66,7 +66,7 @@ class DamagedInputTest {
   @Test
   void anAcceptedWatermarkIsWrittenAndReadUnchanged() {
     LaneNumber number = new LaneNumber(3, 409, 2, List.of(new Range(4, 5)), 1, 24);
-    mutations.ofText(
+    mutations.checkTextVariants(
         new Watermark("shop", 25, number, 1_700_000_000_000L, 5_000, true).text(),
         text ->
             assertEquals(
@@ -76,7 +76,7 @@ class DamagedInputTest {
 
   @Test
   void anAcceptedFenceNamesALowerLane() {
-    mutations.ofText(
+    mutations.checkTextVariants(
         "2;fence=8;l=3;at=409",
         text ->
             Fence.read(text, 11)
@@ -85,10 +85,10 @@ class DamagedInputTest {
 
   @Test
   void theHeadersOfADeadLetterGiveValuesThatCanBeCountedOnAndStored() {
-    mutations.ofText(
+    mutations.checkTextVariants(
         "2026-12-29T15:12:32.847Z",
         text ->
-            LetterFacts.time(received(Map.of(DeadLetterHeaders.AT, text)))
+            LetterFacts.deadLetteredAt(received(Map.of(DeadLetterHeaders.AT, text)))
                 .ifPresent(
                     at ->
                         assertEquals(
@@ -96,33 +96,33 @@ class DamagedInputTest {
                             Instant.ofEpochMilli(at.toEpochMilli())
                                 .atOffset(ZoneOffset.UTC)
                                 .toEpochSecond())));
-    mutations.ofText(
+    mutations.checkTextVariants(
         "1",
         text ->
             assertTrue(
-                LetterFacts.replays(received(Map.of(DeadLetterHeaders.REPLAYS, text))) >= 0));
+                LetterFacts.replayCount(received(Map.of(DeadLetterHeaders.REPLAYS, text))) >= 0));
   }
 
   @Test
   void anAcceptedAddressHasHostsOrSaysWhyNot() {
-    mutations.ofText(
+    mutations.checkTextVariants(
         "rabbitmq://anna:s%40t@a.example:5672,[::1]:5673/vhost?heartbeat=5&x=y",
         text ->
-            accepted(() -> BrokerAddress.parse(text), IllegalArgumentException.class)
+            tryParse(() -> BrokerAddress.parse(text), IllegalArgumentException.class)
                 .ifPresent(
                     address -> {
                       assertTrue(address.toString().startsWith(address.scheme()));
-                      accepted(() -> address.hosts(1), IllegalArgumentException.class)
+                      tryParse(() -> address.hosts(1), IllegalArgumentException.class)
                           .ifPresent(hosts -> assertFalse(hosts.contains("")));
                     }));
   }
 
   @Test
   void anAcceptedPlacementIsWrittenAndReadUnchanged() {
-    mutations.ofText(
+    mutations.checkTextVariants(
         "1;group=billing;topic=orders;state=SETTLED;lanes=8;letters=orders.dead;system=kafka;host=k%3A9092;namespace=;name=c1;id=c1",
         text ->
-            accepted(
+            tryParse(
                     () -> PlacementCodec.read(text.getBytes(UTF_8)),
                     IllegalStateException.class,
                     IllegalArgumentException.class)
@@ -139,10 +139,10 @@ class DamagedInputTest {
                     + "bc000000010100000001680100000001760200000001ff0000000401000000016802000000010001"
                     + "000000016801000000017601000000016e0001000000016303000000010500000000010100000003"
                     + "746167010000000178");
-    mutations.ofBytes(
+    mutations.checkByteVariants(
         valid,
         bytes ->
-            accepted(() -> rewritten(bytes), IllegalArgumentException.class)
+            tryParse(() -> rewritten(bytes), IllegalArgumentException.class)
                 .ifPresent(once -> assertArrayEquals(once, rewritten(once))));
   }
 
@@ -164,17 +164,17 @@ class DamagedInputTest {
             List.of(new Range(20, 29)),
             List.of(absent),
             new Counts(List.of(new Range(17, 18)), 9));
-    mutations.of(
+    mutations.checkInputs(
         () -> withExtremes(valid),
         state ->
-            accepted(
+            tryParse(
                     () -> ChainStateCodec.read(ChainStateCodec.write(state)),
                     IllegalArgumentException.class)
                 .ifPresent(DamagedInputTest::restoreAndContinue));
-    mutations.ofBytes(
+    mutations.checkByteVariants(
         ChainStateCodec.write(valid),
         bytes ->
-            accepted(() -> ChainStateCodec.read(bytes), IllegalArgumentException.class)
+            tryParse(() -> ChainStateCodec.read(bytes), IllegalArgumentException.class)
                 .ifPresent(DamagedInputTest::restoreAndContinue));
   }
 
@@ -194,7 +194,7 @@ class DamagedInputTest {
   }
 
   private long anyLong() {
-    return new BigInteger(mutations.number()).longValue();
+    return new BigInteger(mutations.randomNumber()).longValue();
   }
 
   private static void restoreAndContinue(ChainState state) {
@@ -204,44 +204,45 @@ class DamagedInputTest {
 
   @Test
   void anyNumbersInAnyOrderLeaveAStateThatCanBeSavedAndRestored() {
-    mutations.of(
+    mutations.checkInputs(
         () -> Stream.generate(this::stampOrWatermark).limit(5).toList(),
         texts -> follow(List.of(), texts));
   }
 
   private String stampOrWatermark() {
     StringBuilder text =
-        new StringBuilder("1;i=a;s=s;e=1;k=" + mutations.number() + ";l=0;n=" + mutations.number());
+        new StringBuilder(
+            "1;i=a;s=s;e=1;k=" + mutations.randomNumber() + ";l=0;n=" + mutations.randomNumber());
     for (String field : List.of("u", "o", "x", "w")) {
       if (mutations.oneIn(7)) {
-        text.append(';').append(field).append('=').append(mutations.number());
-        text.append("xw".contains(field) ? "-" + mutations.number() : "");
+        text.append(';').append(field).append('=').append(mutations.randomNumber());
+        text.append("xw".contains(field) ? "-" + mutations.randomNumber() : "");
       }
     }
-    return text + (mutations.oneIn(5) ? ";t=5;a=" + mutations.number() : "");
+    return text + (mutations.oneIn(5) ? ";t=5;a=" + mutations.randomNumber() : "");
   }
 
   /** Processes the messages, with a restart from the saved state after every second one. */
   private static void follow(List<ChainState> saved, List<String> texts) {
     GapDetector detector = new GapDetector("orders", "billing", Duration.ZERO);
-    detector.restore(0, saved, 0);
+    detector.restoreLane(0, saved, 0);
     for (int now = 0; now < texts.size(); now++) {
       Optional<Watermark> mark = Watermark.read(texts.get(now));
       if (mark.isPresent()) {
-        detector.marked(0, mark.get(), false, now);
+        detector.onWatermarkArrived(0, mark.get(), false, now);
       } else {
         Received message = received(Map.of(StampCodec.HEADER, texts.get(now)));
-        detector.arrived(0, message, false, now);
-        detector.completed(0, message, false);
+        detector.onMessageArrived(0, message, false, now);
+        detector.markCompleted(0, message, false);
       }
-      Stream.concat(detector.due(now + 1).stream(), detector.open().stream())
+      Stream.concat(detector.takeDueGaps(now + 1).stream(), detector.openGaps().stream())
           .forEach(gap -> assertTrue(gap.from() <= gap.to(), gap::toString));
-      List<ChainState> states = detector.takeChanged().getOrDefault(0, List.of());
+      List<ChainState> states = detector.takeChangedStates().getOrDefault(0, List.of());
       states.forEach(
           state -> assertEquals(state, ChainStateCodec.read(ChainStateCodec.write(state))));
       if (!states.isEmpty() && now % 2 == 1) {
-        detector.forget(Set.of(0));
-        detector.restore(0, states, now);
+        detector.forgetLanes(Set.of(0));
+        detector.restoreLane(0, states, now);
       }
     }
   }

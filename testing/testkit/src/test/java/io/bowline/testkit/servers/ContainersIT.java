@@ -57,7 +57,7 @@ class ContainersIT {
 
   @BeforeEach
   void startContainer() {
-    require(ContainersEngine.answers(), "no Docker engine answers here");
+    require(ContainersEngine.isReachable(), "no Docker engine answers here");
     started = broker.start();
     require(started.isPresent(), "the engine cannot run the image of " + broker);
   }
@@ -125,14 +125,14 @@ class ContainersIT {
     String query = URI.create(server.address()).getQuery();
     URI management = URI.create(query.substring("management=".length()));
     RabbitHealth health = new RabbitHealth(management, 5672);
-    assertTrue(health.serves());
+    assertTrue(health.isServing());
 
     server.pause();
-    assertFalse(health.serves());
+    assertFalse(health.isServing());
     server.kill();
     server.start();
 
-    assertTrue(health.serves());
+    assertTrue(health.isServing());
   }
 
   private static boolean connects(BrokerServer server) {

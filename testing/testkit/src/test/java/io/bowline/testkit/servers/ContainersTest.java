@@ -44,7 +44,7 @@ class ContainersTest {
     for (String host : List.of("localhost", "127.0.0.1")) {
       assertEquals(
           "127.0.0.1",
-          ContainersPorts.binding(host, Map.entry(20_000, 5672)).getBinding().getHostIp());
+          ContainersPorts.toPortBinding(host, Map.entry(20_000, 5672)).getBinding().getHostIp());
     }
   }
 
@@ -62,6 +62,6 @@ class ContainersTest {
   }
 
   private static boolean answersInTime(URI engine) {
-    return assertTimeoutPreemptively(Patience.limit(), () -> ContainersEngine.answers(engine));
+    return assertTimeoutPreemptively(Patience.limit(), () -> ContainersEngine.isReachable(engine));
   }
 }

@@ -18,7 +18,7 @@ class FreePortsTest {
   @Test
   void portsAreFreeAndInRange() throws IOException {
     for (int port : FreePorts.take(5)) {
-      assertTrue(port >= FreePorts.FIRST && port < FreePorts.LAST, () -> "port " + port);
+      assertTrue(port >= FreePorts.FIRST_PORT && port < FreePorts.LAST_PORT, () -> "port " + port);
       try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         assertEquals(port, socket.getLocalPort());
       }

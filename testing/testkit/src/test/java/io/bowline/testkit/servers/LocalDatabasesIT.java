@@ -32,16 +32,16 @@ class LocalDatabasesIT {
 
     LocalDatabase start() {
       return switch (this) {
-        case POSTGRES -> LocalPostgres.startOwn();
-        case MARIADB -> LocalMariaDb.startOwn();
-        case REDIS -> LocalRedis.startOwn();
-        case ZOOKEEPER -> LocalZooKeeper.startOwn();
+        case POSTGRES -> LocalPostgres.startDatabase();
+        case MARIADB -> LocalMariaDb.startDatabase();
+        case REDIS -> LocalRedis.startDatabase();
+        case ZOOKEEPER -> LocalZooKeeper.startDatabase();
       };
     }
 
     boolean answersAt(String address) {
       URI uri = URI.create(address.replaceFirst("^jdbc:", ""));
-      return question.answered(uri.getHost(), uri.getPort());
+      return question.isReady(uri.getHost(), uri.getPort());
     }
   }
 

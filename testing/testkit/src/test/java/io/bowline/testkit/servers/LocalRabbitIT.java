@@ -77,7 +77,7 @@ class LocalRabbitIT {
   void aStartedNodeServesClientsWhereItsAddressSays() throws Exception {
     URI address = URI.create(rabbit.address());
 
-    assertTrue(rabbit.healthy());
+    assertTrue(rabbit.isHealthy());
     assertEquals("rabbitmq", address.getScheme());
     assertEquals("guest:guest", address.getUserInfo());
     assertEquals("management=" + rabbit.management(), address.getQuery());
@@ -101,10 +101,10 @@ class LocalRabbitIT {
     }
 
     rabbit.kill();
-    assertFalse(rabbit.healthy());
+    assertFalse(rabbit.isHealthy());
     rabbit.start();
 
-    assertTrue(rabbit.healthy());
+    assertTrue(rabbit.isHealthy());
     assertEquals(address, rabbit.address());
     String got =
         call(
@@ -118,10 +118,10 @@ class LocalRabbitIT {
   @Test
   void aPausedNodeAnswersAgainOnceResumed() {
     rabbit.pause();
-    assertFalse(rabbit.healthy());
+    assertFalse(rabbit.isHealthy());
 
     rabbit.resume();
-    Patience.until("it is healthy", rabbit::healthy);
+    Patience.until("it is healthy", rabbit::isHealthy);
   }
 
   @Test

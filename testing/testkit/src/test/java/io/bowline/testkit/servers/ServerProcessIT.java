@@ -62,7 +62,7 @@ class ServerProcessIT {
       process.start();
       assertThrows(
           IllegalStateException.class, () -> process.awaitReady(() -> false, Duration.ZERO));
-      assertFalse(process.alive());
+      assertFalse(process.isAlive());
     }
   }
 
@@ -94,17 +94,17 @@ class ServerProcessIT {
       ServerProcess process =
           sh(folder, "test -e ran || echo first; >ran; echo READY; exec tail -f /dev/null");
       process.start();
-      process.awaitReady(() -> process.logged("READY") || !process.alive(), Patience.limit());
-      assertTrue(process.logged("first"));
+      process.awaitReady(() -> process.hasLogged("READY") || !process.isAlive(), Patience.limit());
+      assertTrue(process.hasLogged("first"));
       process.kill();
       process.start();
-      process.awaitReady(() -> process.logged("READY") || !process.alive(), Patience.limit());
-      assertFalse(process.logged("first"));
+      process.awaitReady(() -> process.hasLogged("READY") || !process.isAlive(), Patience.limit());
+      assertFalse(process.hasLogged("first"));
     }
   }
 
   private static ServerProcess sh(ServerFolder folder, String script) {
-    return folder.process(
+    return folder.newProcess(
         "test", List.of("/bin/sh", "-c", script), Map.of("PATH", "/usr/bin:/bin"));
   }
 

@@ -21,9 +21,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class BlockedRelayTest {
   private final SimulatedSystem system = new SimulatedSystem(Simulation.of(1));
   private final VirtualTime time = system.time;
-  private final SimulatedMachine machine = system.machine("relay");
+  private final SimulatedMachine machine = system.newMachine("relay");
   private final InMemoryOutboxStore outbox =
-      new InMemoryOutboxStore("trades", system.machine("the database").clock());
+      new InMemoryOutboxStore("trades", system.newMachine("the database").clock());
   private volatile boolean hangs = true;
 
   @AfterEach
@@ -39,12 +39,13 @@ final class BlockedRelayTest {
             method,
             (values, original) -> {
               if (hangs) {
-                machine.pass(Duration.ofHours(1));
+                machine.passTime(Duration.ofHours(1));
               }
               return original.call();
             });
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
-    return OutboxRelay.of(hanging, new ProducerBuilder(system.connected(client, machine), "trades"))
+    return OutboxRelay.of(
+            hanging, new ProducerBuilder(system.toConnected(client, machine), "trades"))
         .threads(1)
         .start();
   }
@@ -55,14 +56,14 @@ final class BlockedRelayTest {
   }
 
   private void pass(Duration span) {
-    long end = time.nanos() + span.toNanos();
-    assertTrue(time.run(() -> time.nanos() >= end, span.multipliedBy(2)));
+    long end = time.nowNanos() + span.toNanos();
+    assertTrue(time.runUntil(() -> time.nowNanos() >= end, span.multipliedBy(2)));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"finishMessages", "readUnknown"})
   void itIsDegradedOnceItsMessagesAreOld(String hanging) {
-    system.faultRates.calmDown();
+    system.faultRates.endFaults();
     OutboxRelay relay = startWithHanging(hanging);
     appendAndPass("1", Duration.ofSeconds(5));
 
@@ -77,7 +78,7 @@ final class BlockedRelayTest {
   @ParameterizedTest
   @CsvSource({"beat, does not renew", "pending, has not counted"})
   void itIsDegradedWhileItsRenewalOrCountHangsThoughNothingWaits(String hanging, String reason) {
-    system.faultRates.calmDown();
+    system.faultRates.endFaults();
     hangs = false;
     OutboxRelay relay = startWithHanging(hanging);
     appendAndPass("1", Duration.ofMinutes(2));

@@ -80,7 +80,7 @@ final class CombinationGroup {
     time = scenario.time;
     ledger = scenario.ledger;
     partner = scenario.partner;
-    ledger.whenStored(this::noteCopy);
+    ledger.setStoreListener(this::noteCopy);
     RetryStore store = new InMemoryRetryStore(scenario.broker.machine().clock());
     stored = store.keys(SimulatedBroker.TOPIC, NAME);
     RetryQueues queues = store.queues(SimulatedBroker.TOPIC, NAME);
@@ -101,7 +101,7 @@ final class CombinationGroup {
   }
 
   private Job excused(String id) {
-    ledger.excuse(id);
+    ledger.allowWithoutEffect(id);
     return partner.job(id);
   }
 
@@ -116,7 +116,7 @@ final class CombinationGroup {
                 Backlog.ofAll(
                     SimulatedBroker.TOPIC,
                     NAME,
-                    scenario.broker.unaccepted(),
+                    scenario.broker.unacceptedCount(),
                     Backlog.Quality.EXACT));
     Transport client =
         replacing(Transport.class, scenario.client(machine), "admin", (values, original) -> admin);
@@ -133,10 +133,10 @@ final class CombinationGroup {
   private void noteCopy(Outgoing message) {
     if (message.topic().equals(PARKING)) {
       excused(message.messageId()).shed = true;
-    } else if (message.topic().equals(SimulatedBroker.DEAD)) {
+    } else if (message.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC)) {
       partner.job(message.messageId()).deadLettered = true;
     } else if (message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)) {
-      ledger.excuse(message.messageId());
+      ledger.allowWithoutEffect(message.messageId());
     } else if (scenario.has(Feature.ORDER_PER_LANE)
         && !message.headers().containsKey(Watermark.HEADER)) {
       partner.keepInOrder(message.lane(), message.messageId());
@@ -146,7 +146,8 @@ final class CombinationGroup {
   /** Longer waits spare the simulation most of its thread switches. */
   private Object pollLonger(Object[] values, Callable<Object> poll) throws Exception {
     Duration timeout = (Duration) values[values.length - 1];
-    values[values.length - 1] = timeout.isZero() ? timeout : timeout.plus(time.upTo(300));
+    values[values.length - 1] =
+        timeout.isZero() ? timeout : timeout.plus(time.randomDurationUpTo(300));
     return poll.call();
   }
 
@@ -160,7 +161,7 @@ final class CombinationGroup {
       case TAGS -> builder.tags("wanted", "unwanted");
       case FILTER -> builder.filter(message -> !message.tag().orElseThrow().equals("unwanted"));
       case FATAL_CLASSES -> builder.fatal(IllegalArgumentException.class);
-      case DEAD_LETTERS -> builder.deadLetters(SimulatedBroker.DEAD);
+      case DEAD_LETTERS -> builder.deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC);
       case PARK_KEY -> builder.parkKey();
       case ATTEMPT_STORE -> builder.attempts(attempts);
       case RETRY_STORE -> builder.retryStore(member.retryStore(), ofMillis(500));
@@ -190,7 +191,7 @@ final class CombinationGroup {
 
   private void alarm(Gap gap) {
     if (alarms == null) {
-      ledger.wrong("a false alarm: " + gap);
+      ledger.recordViolation("a false alarm: " + gap);
     } else {
       alarms.add(gap);
     }
@@ -296,14 +297,14 @@ final class CombinationGroup {
 
     private void handle(List<Received> messages) throws Exception {
       begin(messages);
-      machine.pass(partner.latency());
+      machine.passTime(partner.latency());
       end(messages);
     }
 
     private CompletableFuture<Boolean> handleLater(List<Received> messages) {
       begin(messages);
       CompletableFuture<Boolean> stage = new CompletableFuture<>();
-      time.after(
+      time.schedule(
           machine,
           partner.latency(),
           () -> {
@@ -319,19 +320,19 @@ final class CombinationGroup {
 
     private void begin(List<Received> messages) {
       machine.checkAlive();
-      ledger.note(machine.name, "begins " + messages.stream().map(Received::id).toList());
+      ledger.logEvent(machine.name, "begins " + messages.stream().map(Received::id).toList());
       if (consumer != null && consumer.isPaused()) {
-        ledger.wrong("a call starts during a pause");
+        ledger.recordViolation("a call starts during a pause");
       }
-      recent.add(time.nanos());
-      recent.removeIf(began -> time.nanos() - began >= ofMillis(200).toNanos());
+      recent.add(time.nowNanos());
+      recent.removeIf(began -> time.nowNanos() - began >= ofMillis(200).toNanos());
       // The burst adds the calls of 100 ms.
       if (scenario.has(Feature.RATE_LIMIT) && recent.size() > PER_SECOND * 3 / 10) {
-        ledger.wrong("a call starts beyond the rate");
+        ledger.recordViolation("a call starts beyond the rate");
       }
       for (String key : keys(messages)) {
         if (!runningKeys.add(key)) {
-          ledger.wrong("two calls at once have " + key);
+          ledger.recordViolation("two calls at once have " + key);
         }
       }
     }

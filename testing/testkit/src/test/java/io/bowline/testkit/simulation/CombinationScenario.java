@@ -74,13 +74,13 @@ final class CombinationScenario {
     ledger = new Ledger(time);
     partner = new Partner(time, ledger);
     network = new FaultRates(time);
-    network.calmDown();
+    network.endFaults();
     broker = new SimulatedBroker(time, machine("broker"), ledger, BrokerFlaw.NONE);
-    broker.create(SimulatedBroker.TOPIC, 2);
-    broker.create(SimulatedBroker.DEAD, 1);
-    broker.create(CombinationGroup.PARKING, 1);
+    broker.createTopic(SimulatedBroker.TOPIC, 2);
+    broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
+    broker.createTopic(CombinationGroup.PARKING, 1);
     if (has(Feature.GROWTH)) {
-      broker.advance(new Growth(2, 2, Growth.State.DONE));
+      broker.advanceGrowth(new Growth(2, 2, Growth.State.DONE));
     }
     partner.skipsDuplicates = has(Feature.INBOX) || has(Feature.VERSION_GUARD);
     shop = machine("shop");
@@ -98,7 +98,7 @@ final class CombinationScenario {
   SimulatedMachine machine(String name) {
     SimulatedMachine machine =
         new SimulatedMachine(
-            name, time, failure -> ledger.wrong(name + ": a thread ended by " + failure));
+            name, time, failure -> ledger.recordViolation(name + ": a thread ended by " + failure));
     machines.add(machine);
     return machine;
   }
@@ -163,7 +163,7 @@ final class CombinationScenario {
       runOn(shop, producer::close);
       group.members.forEach(member -> runOn(member.machine, member.consumer()::close));
       checkDeadLettersAndReport();
-      return ledger.result(seed);
+      return ledger.toResult(seed);
     } finally {
       machines.forEach(time::crash); // leaves no thread behind
     }
@@ -173,7 +173,7 @@ final class CombinationScenario {
     sendBurst(8, 8);
     drain();
     check(
-        time.run(
+        time.runUntil(
             () -> group.consumers().stream().allMatch(CombinationScenario::isUp), ofMinutes(1)),
         "health stays " + group.consumers().stream().map(ReliableConsumer::health).toList());
   }
@@ -183,8 +183,8 @@ final class CombinationScenario {
   }
 
   private void pauses() {
-    ledger.episode("pauses");
-    partner.hangsUntil = time.nanos() + ofMillis(600).toNanos();
+    ledger.recordEpisode("pauses");
+    partner.hangsUntil = time.nowNanos() + ofMillis(600).toNanos();
     sendBurst(40, 30);
     pass(ofMillis(500));
     for (int i = 0; i < 3; i++) {
@@ -193,21 +193,21 @@ final class CombinationScenario {
       check(
           group.consumers().stream().noneMatch(CombinationScenario::isUp), "health hides a pause");
       group.consumers().forEach(ReliableConsumer::resume);
-      pass(time.upTo(10));
+      pass(time.randomDurationUpTo(10));
     }
   }
 
   /** Permits of the rate limit must not pile up meanwhile. */
   private void hangingCalls() {
-    ledger.episode("hanging calls");
+    ledger.recordEpisode("hanging calls");
     sendBurst(60, 60);
     pass(ofMillis(150));
-    partner.hangsUntil = time.nanos() + ofSeconds(2).toNanos();
+    partner.hangsUntil = time.nowNanos() + ofSeconds(2).toNanos();
   }
 
   /** Every fourth key fails, and during a lull in the traffic only retries run. */
   private void failingKeys() {
-    ledger.episode("failing keys");
+    ledger.recordEpisode("failing keys");
     boolean postpones = time.chance(0.4);
     List<Job> failing = new ArrayList<>();
     List<Job> healthy = new ArrayList<>();
@@ -218,9 +218,9 @@ final class CombinationScenario {
       }
       (job.failure == null ? healthy : failing).add(send(job));
       if (i == 36) {
-        pass(time.upTo(4_000).plusSeconds(3));
+        pass(time.randomDurationUpTo(4_000).plusSeconds(3));
       } else if (time.chance(0.3)) {
-        pass(time.upTo(500));
+        pass(time.randomDurationUpTo(500));
       }
     }
     pass(PROMPTLY);
@@ -254,7 +254,7 @@ final class CombinationScenario {
   }
 
   private void outage() {
-    ledger.episode("outages");
+    ledger.recordEpisode("outages");
     boolean batches = has(Feature.BATCHES_ACROSS_KEYS);
     int messages = batches ? 200 : 20;
     partner.outage = failure(!has(Feature.CIRCUIT_BREAKER) || time.chance(0.5));
@@ -276,7 +276,7 @@ final class CombinationScenario {
   }
 
   private void badMessage() {
-    ledger.episode("bad messages");
+    ledger.recordEpisode("bad messages");
     Job bad = partner.newJob("bad");
     bad.failure =
         has(Feature.FATAL_CLASSES)
@@ -302,7 +302,7 @@ final class CombinationScenario {
     if (!has(Feature.DEAD_LETTERS) || (has(Feature.PARK_KEY) && has(Feature.RETRY_STORE))) {
       return; // the messages would wait, as in the episode of failing keys
     }
-    ledger.episode("runs of dead letters");
+    ledger.recordEpisode("runs of dead letters");
     for (int i = 0; i < 30; i++) {
       Job bad = partner.newJob("bad-" + i % 2);
       bad.failure = new Unprocessable("on purpose");
@@ -311,7 +311,7 @@ final class CombinationScenario {
         Job other = partner.newJob("other-" + i % 3);
         other.unwanted = true;
         other.filtered = true;
-        ledger.excuse(other.id);
+        ledger.allowWithoutEffect(other.id);
         send(other);
       }
       pass(ofMillis(100));
@@ -324,7 +324,7 @@ final class CombinationScenario {
 
   /** The broker loses a run of messages of several keys, whose next messages come one by one. */
   private void loss() {
-    ledger.episode("losses");
+    ledger.recordEpisode("losses");
     List<Gap> alarms = new ArrayList<>();
     group.alarms = alarms;
     List<String> keys =
@@ -335,12 +335,12 @@ final class CombinationScenario {
             .toList();
     keys.forEach(key -> send(partner.newJob(key)));
     drain();
-    broker.losing = true;
+    broker.losesMessages = true;
     for (String key : keys) {
       send(partner.newJob(key)).filtered = true;
     }
-    await(ledger::allEnded, "the lost messages are confirmed");
-    broker.losing = false;
+    await(ledger::haveAllSendsEnded, "the lost messages are confirmed");
+    broker.losesMessages = false;
     for (String key : keys) {
       send(partner.newJob(key));
       pass(ofSeconds(10));
@@ -354,19 +354,19 @@ final class CombinationScenario {
     if (has(Feature.BATCHES)) {
       return; // nothing passes a batch of one key
     }
-    ledger.episode("messages out of turn");
+    ledger.recordEpisode("messages out of turn");
     Job payment = partner.newJob("early");
     Job order = partner.newJob("early");
     payment.awaited = order;
     send(payment);
     sendBurst(6, 6);
-    pass(time.upTo(2_000));
+    pass(time.randomDurationUpTo(2_000));
     send(order);
   }
 
   /** Keys move to new lanes while their older messages fail, or wait for a later one. */
   private void growth() {
-    ledger.episode("growths");
+    ledger.recordEpisode("growths");
     List<Job> failing = new ArrayList<>();
     List<Job> later = new ArrayList<>();
     for (int i = 0; failing.size() < 2; i++) {
@@ -388,7 +388,7 @@ final class CombinationScenario {
     }
     Growth growth = new Growth(2, 4, Growth.State.MOVING);
     Growable growable = new SimulatedGrowth(broker, client(shop));
-    broker.advance(growth);
+    broker.advanceGrowth(growth);
     sendBurst(10, 10);
     pass(growable.settleTime());
     later.forEach(this::send);
@@ -396,27 +396,27 @@ final class CombinationScenario {
     runOn(
         shop,
         () -> new Seals(growable, shop).writeFinal(SimulatedBroker.TOPIC, growth, ofMinutes(1)));
-    broker.advance(new Growth(2, 4, Growth.State.DONE));
-    pass(time.upTo(2_000));
+    broker.advanceGrowth(new Growth(2, 4, Growth.State.DONE));
+    pass(time.randomDurationUpTo(2_000));
     failing.forEach(job -> job.failure = null);
   }
 
   private void changeOfMembers() {
-    ledger.episode("changes of members");
+    ledger.recordEpisode("changes of members");
     partner.allowsDuplicates = !has(Feature.DEDUPE);
     partner.outage = time.chance(0.5) ? failure(true) : null;
     sendBurst(40, 10);
-    pass(time.upTo(partner.outage == null ? 100 : 2_000));
-    broker.dropOne();
+    pass(time.randomDurationUpTo(partner.outage == null ? 100 : 2_000));
+    broker.dropRandomMember();
     group.start();
-    pass(time.upTo(500));
+    pass(time.randomDurationUpTo(500));
     CombinationGroup.Member leaving = group.members.remove(0);
     // The claims of the dedupe store expire in real time, so that they would outlast a crash.
     if (has(Feature.DEDUPE) || time.chance(0.5)) {
       runOn(leaving.machine, leaving.consumer()::close);
     } else {
       time.crash(leaving.machine);
-      broker.dropAllOf(leaving.machine);
+      broker.dropMembersOf(leaving.machine);
     }
     partner.outage = null;
     drain();
@@ -424,7 +424,7 @@ final class CombinationScenario {
 
   /** A new member is cut off before it has claimed its lanes, and then all members are. */
   private void lostDatabase() {
-    ledger.episode("lost databases");
+    ledger.recordEpisode("lost databases");
     CombinationGroup.Member leaving = group.members.remove(0);
     runOn(leaving.machine, leaving.consumer()::close);
     group.start();
@@ -433,7 +433,7 @@ final class CombinationScenario {
     newest.cutOff = true;
     sendBurst(12, 12);
     check(
-        time.run(() -> partner.count(job -> !job.isDone()) == 0, ofSeconds(45)),
+        time.runUntil(() -> partner.count(job -> !job.isDone()) == 0, ofSeconds(45)),
         "a member without its database keeps its lanes");
     newest.cutOff = false;
     ordinaryTraffic();
@@ -511,7 +511,7 @@ final class CombinationScenario {
       job.unwanted = has(Feature.FILTER) && i % 10 == 3;
       if (job.unwanted || (has(Feature.TAGS) && i % 10 == 8)) {
         job.filtered = true;
-        ledger.excuse(job.id);
+        ledger.allowWithoutEffect(job.id);
       }
       jobs.add(job);
     }
@@ -533,13 +533,16 @@ final class CombinationScenario {
         producer
             .send(job.key == null ? message : message.key(job.key))
             .whenComplete(
-                (receipt, failure) -> ledger.ended(job.id, SimulatedProducer.outcome(failure)));
+                (receipt, failure) ->
+                    ledger.recordOutcome(job.id, SimulatedProducer.toOutcome(failure)));
   }
 
   private void drain() {
     await(
         () ->
-            broker.unaccepted() == 0 && group.stored.summary().messages() == 0 && ledger.allEnded(),
+            broker.unacceptedCount() == 0
+                && group.stored.summary().messages() == 0
+                && ledger.haveAllSendsEnded(),
         "the broker and the retry store are empty");
     check(partner.count(job -> !job.isDone()) == 0, "messages are lost");
     pass(ofSeconds(3));
@@ -551,16 +554,16 @@ final class CombinationScenario {
   }
 
   private void pass(Duration span) {
-    time.run(() -> false, span);
+    time.runUntil(() -> false, span);
   }
 
   private void await(BooleanSupplier condition, String what) {
-    check(time.run(condition, ofMinutes(1)), "not within a minute: " + what);
+    check(time.runUntil(condition, ofMinutes(1)), "not within a minute: " + what);
   }
 
   private void check(boolean holds, String otherwise) {
     if (!holds) {
-      ledger.wrong(otherwise);
+      ledger.recordViolation(otherwise);
     }
   }
 }

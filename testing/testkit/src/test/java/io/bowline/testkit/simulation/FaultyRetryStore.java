@@ -101,11 +101,11 @@ final class FaultyRetryStore {
 
   void goAway(Duration span) {
     ledger.note("store", "is away for " + span);
-    awayUntil = time.nanos() + span.toNanos();
+    awayUntil = time.nowNanos() + span.toNanos();
   }
 
   boolean isAway() {
-    return time.nanos() < awayUntil;
+    return time.nowNanos() < awayUntil;
   }
 
   /** The store as one member sees it. */
@@ -124,7 +124,7 @@ final class FaultyRetryStore {
     /** A call for a stored message begins; returns whether it is entitled, at any later time. */
     BooleanSupplier begins(Copy copy) {
       Grant grant = leased.get(copy);
-      BooleanSupplier valid = () -> grant != null && time.nanos() < grant.until;
+      BooleanSupplier valid = () -> grant != null && time.nowNanos() < grant.until;
       if (!valid.getAsBoolean()) {
         ledger.wrong(member + " starts " + copy + " without a lease");
       }
@@ -193,7 +193,7 @@ final class FaultyRetryStore {
       if (hit) {
         scenario.later(Duration.ZERO, () -> scenario.disturb(member));
       }
-      member.pass(time.upTo(hit || scenario.mishap(0.03) ? 1_500 : 5));
+      member.passTime(time.randomDurationUpTo(hit || scenario.mishap(0.03) ? 1_500 : 5));
     }
 
     @Override
@@ -299,7 +299,7 @@ final class FaultyRetryStore {
         List<Copy> copies = one.messages().stream().map(row -> copy(row.content())).toList();
         ledger.note(member, "leases " + copies);
         String key = copies.get(0).sent().key;
-        Grant grant = new Grant(member, token, key, time.nanos() + term.toNanos());
+        Grant grant = new Grant(member, token, key, time.nowNanos() + term.toNanos());
         copies.forEach(copy -> leased.put(copy, grant));
         byQueueAndToken.put(List.of(one.id(), token), grant);
         Grant before = grants.put(one.id(), grant);
@@ -329,7 +329,7 @@ final class FaultyRetryStore {
             stale && grants.get(one.id()) != grant && scenario.hasJustThawed(member));
         if (!stale) {
           grant.unsaved = false;
-          grant.until = time.nanos() + (one.release() == null ? term.toNanos() : 0);
+          grant.until = time.nowNanos() + (one.release() == null ? term.toNanos() : 0);
         }
       }
       return lost;

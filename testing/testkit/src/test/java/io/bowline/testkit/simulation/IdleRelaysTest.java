@@ -23,13 +23,13 @@ final class IdleRelaysTest {
   private final SimulatedSystem system = new SimulatedSystem(Simulation.of(1));
   private final VirtualTime time = system.time;
   private final InMemoryOutboxStore outbox =
-      new InMemoryOutboxStore("trades", system.machine("the database").clock());
+      new InMemoryOutboxStore("trades", system.newMachine("the database").clock());
   private final List<SimulatedMachine> machines = new ArrayList<>();
   private int renewals;
   private @Nullable SimulatedMachine lastRenewer;
 
   private OutboxRelay start() {
-    SimulatedMachine machine = system.machine("relay#" + machines.size());
+    SimulatedMachine machine = system.newMachine("relay#" + machines.size());
     machines.add(machine);
     OutboxStore counted =
         Proxies.replacing(
@@ -42,14 +42,15 @@ final class IdleRelaysTest {
               return outbox.beat((String) values[0], LEASE);
             });
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
-    return OutboxRelay.of(counted, new ProducerBuilder(system.connected(client, machine), "trades"))
+    return OutboxRelay.of(
+            counted, new ProducerBuilder(system.toConnected(client, machine), "trades"))
         .lease(LEASE)
         .start();
   }
 
   private void pass(Duration span) {
-    long end = time.nanos() + span.toNanos();
-    assertTrue(time.run(() -> time.nanos() >= end, span.plus(LEASE)));
+    long end = time.nowNanos() + span.toNanos();
+    assertTrue(time.runUntil(() -> time.nowNanos() >= end, span.plus(LEASE)));
   }
 
   @AfterEach
@@ -61,7 +62,7 @@ final class IdleRelaysTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 2})
   void anIdleRelayRenewsEveryThirdTimeAndTakesOverWithinALease(int seconds) {
-    system.faultRates.calmDown();
+    system.faultRates.endFaults();
     OutboxRelay survivor = start();
     pass(Duration.ofSeconds(seconds));
     OutboxRelay crashing = start();
@@ -73,8 +74,8 @@ final class IdleRelaysTest {
     assertTrue(renewals >= 18 && renewals <= 22, renewals + " renewals of two relays in 30 s");
 
     lastRenewer = null;
-    assertTrue(time.run(() -> machines.get(1).equals(lastRenewer), LEASE));
+    assertTrue(time.runUntil(() -> machines.get(1).equals(lastRenewer), LEASE));
     time.crash(machines.get(1));
-    assertTrue(time.run(() -> survivor.lanes() == outbox.lanes(), Duration.ofMillis(11_100)));
+    assertTrue(time.runUntil(() -> survivor.lanes() == outbox.lanes(), Duration.ofMillis(11_100)));
   }
 }

@@ -38,7 +38,7 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, N
 
   @Override
   public void handle(List<Received> messages) throws Exception {
-    CurrentCall.announce(this, this);
+    CurrentCall.announceHandler(this, this);
     probe();
     if (guard) {
       requireNumberOfSender(messages.get(0));
@@ -55,12 +55,12 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, N
   }
 
   @Override
-  public boolean reorders() {
+  public boolean canReorder() {
     return guard;
   }
 
   @Override
-  public Runnable serve(String topic, String group) {
+  public Runnable registerConsumer(String topic, String group) {
     return () -> {};
   }
 
@@ -82,7 +82,7 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, N
   }
 
   @Override
-  public boolean explains(Standstill standstill) {
+  public boolean canExplain(Standstill standstill) {
     return true;
   }
 }

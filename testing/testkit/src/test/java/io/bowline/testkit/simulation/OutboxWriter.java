@@ -55,7 +55,7 @@ final class OutboxWriter {
       append(key, left == 1 && time.chance(0.1));
     }
     if (appended < MESSAGES) {
-      system.later(time.upTo(time.chance(0.2) ? 1_500 : 5), this::append);
+      system.schedule(time.randomDurationUpTo(time.chance(0.2) ? 1_500 : 5), this::append);
     }
   }
 
@@ -70,7 +70,7 @@ final class OutboxWriter {
     String id = "m" + ++appended;
     List<String> ofKey = messages.computeIfAbsent(key, any -> new ArrayList<>());
     ofKey.add(id);
-    system.ledger.sent(id, new Ledger.Sent("the outbox", key, ofKey.size()));
+    system.ledger.recordSent(id, new Ledger.Sent("the outbox", key, ofKey.size()));
     if (time.chance(0.04)) {
       unacceptable.add(id);
     }
@@ -79,12 +79,13 @@ final class OutboxWriter {
     Runnable commit =
         () -> {
           locked.remove(key);
-          system.ledger.ended(id, Outcome.CONFIRMED); // a commit promises as much as a confirm
+          system.ledger.recordOutcome(
+              id, Outcome.CONFIRMED); // a commit promises as much as a confirm
           outbox.appendAs(row, Message.to(SimulatedBroker.TOPIC).id(id).key(key).text("work"));
         };
     if (late) {
-      system.ledger.episode("late commits");
-      system.later(time.upTo(3_000), commit);
+      system.ledger.recordEpisode("late commits");
+      system.schedule(time.randomDurationUpTo(3_000), commit);
     } else {
       commit.run();
     }
@@ -93,7 +94,7 @@ final class OutboxWriter {
   /** As after a restore, the next row gets the id after the highest one that exists. */
   void rewindIds() {
     if (locked.isEmpty()) {
-      system.ledger.episode("restores");
+      system.ledger.recordEpisode("restores");
       lastRow = outbox.highestId();
     }
   }

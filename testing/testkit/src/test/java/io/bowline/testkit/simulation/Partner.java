@@ -82,8 +82,8 @@ final class Partner {
   }
 
   Job newJob(@Nullable String key) {
-    Job job = new Job("m" + jobs.size(), key, time.nanos());
-    ledger.sent(job.id, new Ledger.Sent("shop", key, jobs.size()));
+    Job job = new Job("m" + jobs.size(), key, time.nowNanos());
+    ledger.recordSent(job.id, new Ledger.Sent("shop", key, jobs.size()));
     jobs.put(job.id, job);
     return job;
   }
@@ -105,7 +105,7 @@ final class Partner {
 
   /** How long a call lasts that begins now. */
   Duration latency() {
-    return time.upTo(10).plusNanos(Math.max(0, hangsUntil - time.nanos()));
+    return time.randomDurationUpTo(10).plusNanos(Math.max(0, hangsUntil - time.nowNanos()));
   }
 
   /** Ends a call, which takes effect as a whole or not at all. */
@@ -120,9 +120,9 @@ final class Partner {
       if (failure != null) {
         failedCalls++;
         if (call.size() == 1) {
-          job.failedAlone.add(time.nanos());
+          job.failedAlone.add(time.nowNanos());
         }
-        ledger.note(member, "fails at " + job.id + " by " + failure);
+        ledger.logEvent(member, "fails at " + job.id + " by " + failure);
         throw failure;
       }
     }
@@ -138,18 +138,18 @@ final class Partner {
   }
 
   private void takeEffect(String member, Job job) {
-    ledger.effect(job.id, member);
+    ledger.recordEffect(job.id, member);
     if (job.filtered || (job.isDone() && !allowsDuplicates)) {
-      ledger.wrong(job.id + " takes effect although it was done");
+      ledger.recordViolation(job.id + " takes effect although it was done");
     }
     job.effects++;
-    job.doneAt = time.nanos();
+    job.doneAt = time.nowNanos();
     Stream<Job> earlierOfKey =
         jobs.values().stream()
             .takeWhile(earlier -> earlier != job)
             .filter(earlier -> job.key != null && job.key.equals(earlier.key));
     Stream.concat(earlierOfKey, job.earlierInLane.stream())
         .filter(earlier -> !earlier.isDone() && earlier.awaited == null)
-        .forEach(earlier -> ledger.wrong(job.id + " overtakes " + earlier.id));
+        .forEach(earlier -> ledger.recordViolation(job.id + " overtakes " + earlier.id));
   }
 }

@@ -32,19 +32,19 @@ final class PartnerScenario {
     ledger = new Ledger(time);
     service = createMachine("service");
     broker = new SimulatedBroker(time, createMachine("broker"), ledger, BrokerFlaw.NONE);
-    broker.create(SimulatedBroker.TOPIC, 1);
-    broker.create(SimulatedBroker.DEAD, 1);
+    broker.createTopic(SimulatedBroker.TOPIC, 1);
+    broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
     byte[] body = new byte[bodyBytes];
     for (int i = 0; i < orders; i++) {
-      ledger.sent("" + i, new Ledger.Sent("shop", "k" + i, i));
+      ledger.recordSent("" + i, new Ledger.Sent("shop", "k" + i, i));
       broker.store(new Outgoing("" + i, SimulatedBroker.TOPIC, 0, "k" + i, Map.of(), body), false);
     }
-    ledger.whenStored(letter -> deadLetters += letter.key() == null ? 0 : 1);
+    ledger.setStoreListener(letter -> deadLetters += letter.key() == null ? 0 : 1);
   }
 
   private SimulatedMachine createMachine(String name) {
     return new SimulatedMachine(
-        name, time, failure -> ledger.wrong("a thread ended by " + failure));
+        name, time, failure -> ledger.recordViolation("a thread ended by " + failure));
   }
 
   /**
@@ -55,7 +55,7 @@ final class PartnerScenario {
   Result play(
       Duration longest, UnaryOperator<ConsumerBuilder> settings, Predicate<Duration> accepts) {
     FaultRates network = new FaultRates(time);
-    network.calmDown();
+    network.endFaults();
     Connected connected =
         new Connected(
                 new SimulatedTransport(broker, service, network),
@@ -64,13 +64,13 @@ final class PartnerScenario {
             .machine(service);
     ConsumerBuilder builder =
         new ConsumerBuilder(connected, SimulatedBroker.TOPIC, "group")
-            .deadLetters(SimulatedBroker.DEAD)
+            .deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC)
             .circuitBreaker(CircuitBreaker.after(10));
     List<ReliableConsumer> started = new ArrayList<>();
     try {
       service.start(
           () -> started.add(settings.apply(builder).start(order -> callPartner(accepts))), "start");
-      time.run(() -> handled + deadLetters >= orders, longest);
+      time.runUntil(() -> handled + deadLetters >= orders, longest);
       return new Result(handled, deadLetters, started.get(0).health().reason());
     } finally {
       time.crash(service);
@@ -79,8 +79,8 @@ final class PartnerScenario {
   }
 
   private void callPartner(Predicate<Duration> accepts) throws ConnectException {
-    service.pass(time.upTo(200));
-    if (!accepts.test(Duration.ofNanos(time.nanos()))) {
+    service.passTime(time.randomDurationUpTo(200));
+    if (!accepts.test(Duration.ofNanos(time.nowNanos()))) {
       throw new ConnectException("on purpose");
     }
     handled++;

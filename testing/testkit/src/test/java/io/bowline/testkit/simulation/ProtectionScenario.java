@@ -122,22 +122,23 @@ final class ProtectionScenario {
     this.protection = protection;
     time = new VirtualTime(seed);
     network = new FaultRates(time);
-    network.calmDown();
+    network.endFaults();
     ledger = new Ledger(time);
-    ledger.whenStored(
+    ledger.setStoreListener(
         message -> {
-          if (message.topic().equals(SimulatedBroker.DEAD)) {
+          if (message.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC)) {
             deadLettered(Integer.parseInt(message.messageId()));
           }
         });
     broker = new SimulatedBroker(time, machine("broker"), ledger, BrokerFlaw.NONE);
-    broker.create(SimulatedBroker.TOPIC, 2);
-    broker.create(SimulatedBroker.DEAD, 1);
+    broker.createTopic(SimulatedBroker.TOPIC, 2);
+    broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
   }
 
   private SimulatedMachine machine(String name) {
     SimulatedMachine machine =
-        new SimulatedMachine(name, time, failure -> ledger.wrong("a thread ended by " + failure));
+        new SimulatedMachine(
+            name, time, failure -> ledger.recordViolation("a thread ended by " + failure));
     machines.add(machine);
     return machine;
   }
@@ -157,20 +158,20 @@ final class ProtectionScenario {
   Result play() {
     try {
       SimulatedMachine service = machine("service");
-      SharedConcurrency shared = new SharedConcurrency(1, time::nanos);
+      SharedConcurrency shared = new SharedConcurrency(1, time::nowNanos);
       for (int i = 0; i < 2; i++) {
         service.start(() -> consume(service, shared), "start");
       }
-      time.run(() -> false, ofSeconds(3));
+      time.runUntil(() -> false, ofSeconds(3));
       if (traffic.trouble == Trouble.OUTAGE) {
-        outageEnds = time.nanos() + OUTAGE.toNanos();
+        outageEnds = time.nowNanos() + OUTAGE.toNanos();
       }
       IntStream.range(0, traffic.messages).forEach(unfinished::add);
       SimulatedMachine shop = machine("shop");
-      sendingBegan = time.nanos();
+      sendingBegan = time.nowNanos();
       shop.start(() -> produce(shop), "shop");
-      time.run(unfinished::isEmpty, ofMinutes(10));
-      return new Result(unfinished, goodButDead, ledger.result(0).wrongs());
+      time.runUntil(unfinished::isEmpty, ofMinutes(10));
+      return new Result(unfinished, goodButDead, ledger.toResult(0).wrongs());
     } finally {
       machines.forEach(time::crash);
     }
@@ -185,9 +186,9 @@ final class ProtectionScenario {
     ReliableProducer producer = new ProducerBuilder(connect(shop), "shop").open();
     for (int i = 0; i < traffic.messages; i++) {
       String key = "k" + i % traffic.keys;
-      ledger.sent("" + i, new Ledger.Sent("shop", key, i));
+      ledger.recordSent("" + i, new Ledger.Sent("shop", key, i));
       var unused = producer.send(Message.to(SimulatedBroker.TOPIC).id("" + i).key(key));
-      shop.pass(traffic.pause);
+      shop.passTime(traffic.pause);
     }
   }
 
@@ -195,7 +196,7 @@ final class ProtectionScenario {
     ConsumerBuilder builder =
         new ConsumerBuilder(connect(service), SimulatedBroker.TOPIC, "group")
             .concurrency(4)
-            .deadLetters(SimulatedBroker.DEAD);
+            .deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC);
     if (has(Protection.BREAKER)) {
       builder.circuitBreaker(BREAKER, LIMIT);
     } else if (has(Protection.BREAKER_OF_NAMED_FAILURES)) {
@@ -222,24 +223,24 @@ final class ProtectionScenario {
 
   private void handle(SimulatedMachine service, List<Received> messages) throws IOException {
     if (++running > 1 && has(Protection.SHARED_CONCURRENCY)) {
-      ledger.wrong("two calls share one permit");
+      ledger.recordViolation("two calls share one permit");
     }
-    service.pass(time.upTo(10));
+    service.passTime(time.randomDurationUpTo(10));
     running--;
     boolean bad = messages.stream().anyMatch(message -> traffic.bad.contains(number(message)));
     if (bad && traffic.trouble == Trouble.BUG) {
       throw new NullPointerException("on purpose");
     }
-    if (bad || time.nanos() < outageEnds) {
+    if (bad || time.nowNanos() < outageEnds) {
       throw new IOException("on purpose");
     }
     for (Received message : messages) {
       Integer last = lastOfKey.put(message.key().orElseThrow(), number(message));
       if (last != null && last >= number(message)) {
-        ledger.wrong(number(message) + " takes effect after " + last);
+        ledger.recordViolation(number(message) + " takes effect after " + last);
       }
-      ledger.effect(message.id(), service.name);
-      lastEffect = time.nanos();
+      ledger.recordEffect(message.id(), service.name);
+      lastEffect = time.nowNanos();
       unfinished.remove(number(message));
     }
   }

@@ -55,7 +55,7 @@ final class RelayScenario {
   /** A relay waits 5 s for its broker if its lease is shorter, and a takeover needs a renewal. */
   private static final Duration TAKEN_OVER_WITHIN = Duration.ofSeconds(8);
 
-  private static final int MOST_CALLS_A_SECOND = 50;
+  private static final int MAX_CALLS_A_SECOND = 50;
 
   private final SimulatedSystem system;
   private final VirtualTime time;
@@ -85,9 +85,9 @@ final class RelayScenario {
   RelayScenario(Simulation plan) {
     system = new SimulatedSystem(plan);
     time = system.time;
-    outbox = new InMemoryOutboxStore("trades", system.machine("the database").clock());
+    outbox = new InMemoryOutboxStore("trades", system.newMachine("the database").clock());
     writer = new OutboxWriter(system, outbox);
-    system.ledger.whenStored(this::recordStored);
+    system.ledger.setStoreListener(this::recordStored);
   }
 
   private void recordStored(Outgoing message) {
@@ -103,19 +103,19 @@ final class RelayScenario {
       start();
     }
     writer.append();
-    system.later(time.upTo(500), this::disturb);
-    system.must(writer::isDone, LONGEST, "all is appended");
-    system.faultRates.calmDown();
-    system.must(
+    system.schedule(time.randomDurationUpTo(500), this::disturb);
+    system.expectEventually(writer::isDone, LONGEST, "all is appended");
+    system.faultRates.endFaults();
+    system.expectEventually(
         () -> outbox.pending().rows() == 0 && system.isDrained(), LONGEST, "all is processed");
     if (time.chance(0.7)) {
       playLongIsolation();
     }
     consumer.close();
-    system.must(
+    system.expectEventually(
         () -> instances.stream().allMatch(RelayScenario::isUp), LONGEST, "all relays are UP");
     List.copyOf(instances).forEach(this::close);
-    system.must(instances::isEmpty, LONGEST, "all relays are closed");
+    system.expectEventually(instances::isEmpty, LONGEST, "all relays are closed");
     return system.finish();
   }
 
@@ -127,7 +127,7 @@ final class RelayScenario {
     pass(Duration.ofSeconds(15)); // the last faults end, and the lanes are shared
     boolean fromBroker = time.chance(0.7);
     boolean all = fromBroker && time.chance(0.3);
-    system.ledger.episode(
+    system.ledger.recordEpisode(
         all
             ? "all relays isolated"
             : fromBroker ? "relays without broker" : "relays without store");
@@ -138,7 +138,7 @@ final class RelayScenario {
     int seconds = 20;
     for (int i = 0; i < 5 * seconds; i++) {
       String id = writer.appendAcceptable();
-      system.later(
+      system.schedule(
           TAKEN_OVER_WITHIN,
           () -> require(all || stored.contains(id), id + " waits beside a healthy relay"));
       pass(Duration.ofMillis(200));
@@ -146,7 +146,7 @@ final class RelayScenario {
     calls.forEach(
         (machine, count) ->
             require(
-                count <= seconds * MOST_CALLS_A_SECOND,
+                count <= seconds * MAX_CALLS_A_SECOND,
                 machine.name + " called its store " + count + " times"));
     require(
         instances.stream().mapToInt(one -> one.relay.lanes()).sum() >= outbox.lanes(),
@@ -155,7 +155,7 @@ final class RelayScenario {
       String reasons = one.relay.health().reasons().toString();
       String reason = fromBroker ? "cannot reach its broker" : "does not renew";
       if (!fromBroker || one.relay.lanes() == 0) { // one that had nothing to send keeps its lanes
-        system.ledger.episode("isolations noticed");
+        system.ledger.recordEpisode("isolations noticed");
         require(reasons.contains(reason), "the health of an isolated relay says " + reasons);
       }
       isolate(one, fromBroker, false);
@@ -164,12 +164,12 @@ final class RelayScenario {
     require(outbox.pending().rows() == 0, "messages wait after the isolation");
     require(instances.stream().allMatch(one -> one.relay.lanes() > 0), "a relay has not returned");
     require(copies == copiesBefore, "a relay has sent messages of lanes that it gave up");
-    system.must(system::isDrained, LONGEST, "all is processed after the isolation");
+    system.expectEventually(system::isDrained, LONGEST, "all is processed after the isolation");
   }
 
   private void isolate(Instance one, boolean fromBroker, boolean isolated) {
     if (fromBroker) {
-      one.client.isolate(isolated);
+      one.client.setIsolated(isolated);
     } else if (isolated) {
       withoutStore.add(one.machine);
     } else {
@@ -179,14 +179,14 @@ final class RelayScenario {
 
   private void require(boolean holds, String otherwise) {
     if (!holds) {
-      system.ledger.wrong(otherwise);
+      system.ledger.recordViolation(otherwise);
     }
   }
 
   private void pass(Duration span) {
-    long end = time.nanos() + span.toNanos();
-    system.later(span, () -> {});
-    system.must(() -> time.nanos() >= end, LONGEST, "time passes");
+    long end = time.nowNanos() + span.toNanos();
+    system.schedule(span, () -> {});
+    system.expectEventually(() -> time.nowNanos() >= end, LONGEST, "time passes");
   }
 
   private static boolean isUp(Instance one) {
@@ -194,9 +194,9 @@ final class RelayScenario {
   }
 
   private void start() {
-    SimulatedMachine machine = system.machine("relay#" + ++started);
+    SimulatedMachine machine = system.newMachine("relay#" + ++started);
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
-    client.refuseSome();
+    client.enableRefusals();
     client.refuseAtOnce(message -> writer.isUnacceptable(message.messageId()));
     Connected connected = new Connected(identified(client), CONFIG, opened -> {}).machine(machine);
     ProducerBuilder producer =
@@ -228,18 +228,21 @@ final class RelayScenario {
 
               @Override
               public void onStart(Observation.Context context) {
-                system.ledger.episode("checked sends");
-                if (time.nanos() >= leasedUntil.getOrDefault(machine, 0L)) {
-                  system.ledger.wrong(machine.name + " sends without a lease");
+                system.ledger.recordEpisode("checked sends");
+                if (time.nowNanos() >= leasedUntil.getOrDefault(machine, 0L)) {
+                  system.ledger.recordViolation(machine.name + " sends without a lease");
                 }
                 if (moveGoesOn) {
-                  system.ledger.wrong(machine.name + " sends during a move");
+                  system.ledger.recordViolation(machine.name + " sends during a move");
                 }
-                if (!system.faultRates.isCalm() && time.chance(isSlow(machine) ? 0.3 : 0.03)) {
+                if (!system.faultRates.haveFaultsEnded()
+                    && time.chance(isSlow(machine) ? 0.3 : 0.03)) {
                   // It wakes just after its lease has ended, perhaps with further rows in hand.
-                  long left = leasedUntil.getOrDefault(machine, 0L) - time.nanos();
-                  freeze(machine, Duration.ofNanos(Math.max(0, left)).plus(time.upTo(100)));
-                  machine.pass(Duration.ofMillis(1));
+                  long left = leasedUntil.getOrDefault(machine, 0L) - time.nowNanos();
+                  freeze(
+                      machine,
+                      Duration.ofNanos(Math.max(0, left)).plus(time.randomDurationUpTo(100)));
+                  machine.passTime(Duration.ofMillis(1));
                 }
               }
             });
@@ -278,12 +281,12 @@ final class RelayScenario {
   }
 
   private boolean isSlow(SimulatedMachine machine) {
-    return time.nanos() < slowUntil.getOrDefault(machine, 0L);
+    return time.nowNanos() < slowUntil.getOrDefault(machine, 0L);
   }
 
   private void executed(SimulatedMachine machine, String call, Object[] arguments, Object answer) {
     if (call.equals("beat")) {
-      leasedUntil.put(machine, time.nanos() + ((Duration) arguments[1]).toNanos());
+      leasedUntil.put(machine, time.nowNanos() + ((Duration) arguments[1]).toNanos());
     } else if (call.equals("leave")) {
       leasedUntil.remove(machine);
     } else if (call.equals("park") && answer.equals(true)) {
@@ -292,13 +295,14 @@ final class RelayScenario {
   }
 
   private void parked(Message message) {
-    system.ledger.episode("parked keys");
+    system.ledger.recordEpisode("parked keys");
     String id = message.id().orElseThrow();
     if (!stored.containsAll(writer.before(message))) {
-      system.ledger.wrong("the key of " + id + " is parked although an earlier message is unsent");
+      system.ledger.recordViolation(
+          "the key of " + id + " is parked although an earlier message is unsent");
     }
-    system.later(
-        time.upTo(2_000),
+    system.schedule(
+        time.randomDurationUpTo(2_000),
         () -> {
           writer.makeAcceptable(id);
           outbox.parked(Integer.MAX_VALUE).stream()
@@ -310,21 +314,21 @@ final class RelayScenario {
   /** A move waits until no relay is registered, which frozen ones are not. It is then cancelled. */
   private void move() {
     if (placements.change(Placement.State.MOVING)) {
-      system.ledger.episode("moves");
+      system.ledger.recordEpisode("moves");
       if (time.chance(0.7)) {
-        instances.forEach(one -> freeze(one.machine, LEASE.plus(time.upTo(1_000))));
+        instances.forEach(one -> freeze(one.machine, LEASE.plus(time.randomDurationUpTo(1_000))));
       }
       awaitRelays();
     }
   }
 
   private void awaitRelays() {
-    if (leasedUntil.values().stream().anyMatch(until -> until > time.nanos())) {
-      system.later(Duration.ofMillis(50), this::awaitRelays);
+    if (leasedUntil.values().stream().anyMatch(until -> until > time.nowNanos())) {
+      system.schedule(Duration.ofMillis(50), this::awaitRelays);
       return;
     }
     moveGoesOn = true;
-    system.later(
+    system.schedule(
         Duration.ofSeconds(3),
         () -> {
           moveGoesOn = false;
@@ -333,9 +337,9 @@ final class RelayScenario {
   }
 
   private void freeze(SimulatedMachine machine, Duration span) {
-    system.ledger.note(machine.name, "freezes");
+    system.ledger.logEvent(machine.name, "freezes");
     time.freeze(machine);
-    system.later(span, () -> time.thaw(machine));
+    system.schedule(span, () -> time.thaw(machine));
   }
 
   private void travel(SimulatedMachine machine, String call) {
@@ -343,12 +347,12 @@ final class RelayScenario {
     if (withoutStore.contains(machine)) {
       throw new IllegalStateException("The store cannot be reached");
     }
-    if (system.faultRates.isCalm()) {
+    if (system.faultRates.haveFaultsEnded()) {
       return;
     }
     if (time.canWait()) {
       boolean slow = time.chance(0.02) || (call.equals("beat") && isSlow(machine));
-      machine.pass(time.upTo(slow ? 3_000 : 10));
+      machine.passTime(time.randomDurationUpTo(slow ? 3_000 : 10));
     }
     if (time.chance(0.02)) {
       throw new IllegalStateException("The connection to the store was lost");
@@ -356,28 +360,29 @@ final class RelayScenario {
   }
 
   private void disturb() {
-    if (system.faultRates.isCalm()) {
+    if (system.faultRates.haveFaultsEnded()) {
       return;
     }
     Instance one = instances.get(time.random().nextInt(instances.size()));
     switch (time.random().nextInt(8)) {
       case 0 -> {
-        system.ledger.note(one.machine.name, "crashes");
+        system.ledger.logEvent(one.machine.name, "crashes");
         time.crash(one.machine);
         instances.remove(one);
         start();
       }
-      case 1 -> freeze(one.machine, time.upTo(5_000));
+      case 1 -> freeze(one.machine, time.randomDurationUpTo(5_000));
       case 5 -> move();
       case 7 -> {
-        one.client.isolate(true);
-        system.later(time.upTo(12_000), () -> one.client.isolate(false));
+        one.client.setIsolated(true);
+        system.schedule(time.randomDurationUpTo(12_000), () -> one.client.setIsolated(false));
       }
       case 3 -> writer.rewindIds();
-      case 4 -> slowUntil.put(one.machine, time.nanos() + time.upTo(10_000).toNanos());
-      case 2 -> time.after(one.machine, Duration.ZERO, one.client::cut);
-      default -> system.broker.restart(time.upTo(1_500));
+      case 4 ->
+          slowUntil.put(one.machine, time.nowNanos() + time.randomDurationUpTo(10_000).toNanos());
+      case 2 -> time.schedule(one.machine, Duration.ZERO, one.client::cutConnection);
+      default -> system.broker.restart(time.randomDurationUpTo(1_500));
     }
-    system.later(time.upTo(3_000), this::disturb);
+    system.schedule(time.randomDurationUpTo(3_000), this::disturb);
   }
 }

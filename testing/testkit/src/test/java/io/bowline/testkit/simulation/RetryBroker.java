@@ -121,7 +121,7 @@ final class RetryBroker {
       public CompletableFuture<Receipt> send(Outgoing letter) {
         machine.checkAlive();
         CompletableFuture<Receipt> answer = new CompletableFuture<>();
-        time.after(machine, time.upTo(20), () -> deadLetter(letter, answer));
+        time.schedule(machine, time.randomDurationUpTo(20), () -> deadLetter(letter, answer));
         return answer;
       }
 
@@ -219,11 +219,11 @@ final class RetryBroker {
       // Longer waits delay acknowledgements, and spare the simulation most of its thread switches.
       time.await(
           () -> max > 0 && offersAny(room),
-          timeout.isZero() ? timeout : timeout.plus(time.upTo(300)));
+          timeout.isZero() ? timeout : timeout.plus(time.randomDurationUpTo(300)));
       boolean endsTurn = !holdsLanesAlone() && !accepted.isEmpty();
       commit();
       if (endsTurn) {
-        machine.pass(time.upTo(1)); // or no other member would get the next turn
+        machine.passTime(time.randomDurationUpTo(1)); // or no other member would get the next turn
       }
       if (rebalance()) {
         return List.of(); // the room of the lanes has changed
@@ -273,7 +273,8 @@ final class RetryBroker {
       Set<Integer> before = new TreeSet<>(assigned);
       if (!members.contains(this)) {
         if (holdsLanesAlone() && !before.isEmpty()) {
-          machine.pass(time.upTo(time.chance(0.5) ? 3_000 : 1)); // its other threads go on
+          machine.passTime(
+              time.randomDurationUpTo(time.chance(0.5) ? 3_000 : 1)); // its other threads go on
           listener.lost(before);
           assigned.clear();
         }

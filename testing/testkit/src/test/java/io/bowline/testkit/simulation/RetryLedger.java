@@ -113,15 +113,15 @@ final class RetryLedger {
   }
 
   void note(Object who, String what) {
-    log.note(who.toString(), what);
+    log.logEvent(who.toString(), what);
   }
 
   void wrong(String what) {
-    log.wrong(what);
+    log.recordViolation(what);
   }
 
   boolean hasWrongs() {
-    return log.hasWrongs();
+    return log.hasViolations();
   }
 
   /** Counts the situation if it has occurred. */
@@ -210,7 +210,7 @@ final class RetryLedger {
   }
 
   SimulationResult result(long seed) {
-    SimulationResult logged = log.result(seed);
+    SimulationResult logged = log.toResult(seed);
     return new SimulationResult(seed, logged.events(), logged.wrongs(), counts);
   }
 }

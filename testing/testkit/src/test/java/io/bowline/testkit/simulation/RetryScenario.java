@@ -101,7 +101,7 @@ final class RetryScenario {
   }
 
   void later(Duration delay, Runnable task) {
-    time.after(ground, delay, task);
+    time.schedule(ground, delay, task);
   }
 
   /** Randomly returns true with this probability, until the faults end. */
@@ -123,7 +123,7 @@ final class RetryScenario {
 
   /** Continues until the condition is true; false if that takes longer, or a promise is broken. */
   private boolean must(BooleanSupplier holds, Duration longest, String what) {
-    if (!time.run(() -> ledger.hasWrongs() || holds.getAsBoolean(), longest)) {
+    if (!time.runUntil(() -> ledger.hasWrongs() || holds.getAsBoolean(), longest)) {
       ledger.wrong("not within " + longest + ": " + what + "; " + store.keys.summary());
     }
     return !ledger.hasWrongs();
@@ -131,23 +131,23 @@ final class RetryScenario {
 
   private boolean survivesFaults() {
     for (int i = between(2, 3); i > 0; i--) {
-      later(time.upTo(1_000), this::start);
+      later(time.randomDurationUpTo(1_000), this::start);
     }
-    later(time.upTo(1_000), this::disturbAny);
-    later(time.upTo(1_000), this::operate);
+    later(time.randomDurationUpTo(1_000), this::disturbAny);
+    later(time.randomDurationUpTo(1_000), this::operate);
     // Each key lives for a short time, so that many end during the faults.
     for (int i = 0, count = between(60, 100); i < count; i++) {
       String key = time.chance(0.07) ? null : "k" + (i / 6 + time.random().nextInt(3));
       Sent message = send(key);
       if (time.chance(0.15)) {
-        failing.put(message.id(), time.nanos() + time.upTo(6_000).toNanos());
+        failing.put(message.id(), time.nowNanos() + time.randomDurationUpTo(6_000).toNanos());
       }
       if (time.chance(0.04)) {
         poison.add(message.id());
       }
-      time.run(() -> false, time.upTo(time.chance(0.5) ? 500 : 1));
+      time.runUntil(() -> false, time.randomDurationUpTo(time.chance(0.5) ? 500 : 1));
     }
-    time.run(() -> false, ofSeconds(4));
+    time.runUntil(() -> false, ofSeconds(4));
     calm = true;
     ledger.note(ground, "is calm");
     return must(this::isDrained, ofMinutes(5), "the broker and the store are empty");
@@ -208,11 +208,11 @@ final class RetryScenario {
     if (!calm) {
       List<Instance> alive = instances.stream().filter(Instance::isAtWork).toList();
       if (alive.isEmpty() || time.chance(0.2)) {
-        store.goAway(time.chance(0.1) ? BEYOND_A_LEASE : time.upTo(2_000));
+        store.goAway(time.chance(0.1) ? BEYOND_A_LEASE : time.randomDurationUpTo(2_000));
       } else {
         disturb(alive.get(time.random().nextInt(alive.size())).machine);
       }
-      later(time.upTo(5_000), this::disturbAny);
+      later(time.randomDurationUpTo(5_000), this::disturbAny);
     }
   }
 
@@ -226,20 +226,20 @@ final class RetryScenario {
       case 0 -> {
         ledger.note(member, "crashes");
         time.crash(member);
-        later(time.upTo(1_000), () -> broker.drop(member));
-        later(time.upTo(1_000), this::start);
+        later(time.randomDurationUpTo(1_000), () -> broker.drop(member));
+        later(time.randomDurationUpTo(1_000), this::start);
       }
       case 1 -> {
         instance.leaving = true;
-        later(time.upTo(300), this::start);
+        later(time.randomDurationUpTo(300), this::start);
       }
       case 2 -> broker.drop(member);
-      case 3 -> freeze(member, time.upTo(3_000).plusSeconds(1));
-      case 4 -> instance.pause(time.upTo(3_000));
+      case 3 -> freeze(member, time.randomDurationUpTo(3_000).plusSeconds(1));
+      case 4 -> instance.pause(time.randomDurationUpTo(3_000));
       default -> { // another instance replaces it
         freeze(member, BEYOND_A_LEASE);
         later(BEYOND_A_LEASE.plusSeconds(5), () -> instance.leaving = true);
-        later(time.upTo(1_000), this::start);
+        later(time.randomDurationUpTo(1_000), this::start);
       }
     }
   }
@@ -251,28 +251,28 @@ final class RetryScenario {
   private void freeze(SimulatedMachine member, Duration span) {
     ledger.note(member, "freezes");
     time.freeze(member);
-    later(time.upTo(1_000), () -> broker.drop(member));
+    later(time.randomDurationUpTo(1_000), () -> broker.drop(member));
     later(span, () -> thaw(member));
   }
 
   /** Another member has leased a key of this one: the worst moment for it to wake. */
   void mayThaw(SimulatedMachine member) {
     if (time.isFrozen(member) && time.chance(0.7)) {
-      later(time.upTo(20), () -> thaw(member));
+      later(time.randomDurationUpTo(20), () -> thaw(member));
     }
   }
 
   private void thaw(SimulatedMachine member) {
     if (time.isFrozen(member)) {
       ledger.note(member, "wakes");
-      instance(member).thawed = time.nanos();
+      instance(member).thawed = time.nowNanos();
       time.thaw(member);
     }
   }
 
   boolean hasJustThawed(SimulatedMachine member) {
     long thawed = instance(member).thawed;
-    return thawed > 0 && time.nanos() - thawed < ofSeconds(2).toNanos();
+    return thawed > 0 && time.nowNanos() - thawed < ofSeconds(2).toNanos();
   }
 
   /** The operator attends to the parked keys, and sometimes hurries a waiting one. */
@@ -298,7 +298,7 @@ final class RetryScenario {
     }
     StoredKeys.Summary now = keys.summary();
     ledger.count(Seen.STORE_FULL, now.keys() >= maxKeys || now.messages() >= maxMessages);
-    later(time.upTo(2_000), this::operate);
+    later(time.randomDurationUpTo(2_000), this::operate);
   }
 
   /** A member of the group, from its start to its end. */
@@ -319,10 +319,10 @@ final class RetryScenario {
           new ConsumerBuilder(connected, SimulatedBroker.TOPIC, GROUP)
               .concurrency(between(1, 4))
               .maxInMemory(memory, 64 << 20)
-              .leaveWithin(time.upTo(500).plusMillis(1))
+              .leaveWithin(time.randomDurationUpTo(500).plusMillis(1))
               .retry(retry.backoff(ofMillis(100), ofSeconds(3)))
-              .deadLetters(SimulatedBroker.DEAD)
-              .retryStore(client, time.upTo(400))
+              .deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC)
+              .retryStore(client, time.randomDurationUpTo(400))
               .maxStored(maxKeys, maxMessages);
       if (parks) {
         // A draining member parks in memory, where the operator would never make room.
@@ -342,12 +342,12 @@ final class RetryScenario {
         try {
           consumer = join(builder);
         } catch (FaultyRetryStore.Failure unreachable) {
-          machine.pass(time.upTo(500));
+          machine.passTime(time.randomDurationUpTo(500));
         }
       }
       time.await(() -> leaving, Duration.ofDays(1));
       ledger.note(machine, "closes");
-      consumer.close(time.upTo(2_000));
+      consumer.close(time.randomDurationUpTo(2_000));
       closed = true;
     }
 
@@ -364,7 +364,7 @@ final class RetryScenario {
       if (consumer != null) {
         ledger.note(machine, "pauses for " + span);
         consumer.pause();
-        time.after(machine, span, consumer::resume);
+        time.schedule(machine, span, consumer::resume);
       }
     }
 
@@ -373,7 +373,7 @@ final class RetryScenario {
     }
 
     boolean isGone() {
-      return !machine.alive || (closed && !time.hasThreads(machine));
+      return !machine.alive || (closed && !time.hasWaitingThreads(machine));
     }
 
     private void handle(List<Received> messages) {
@@ -388,13 +388,13 @@ final class RetryScenario {
       ledger.count(Seen.DRAINING_MEMBER_RUNS_A_KEY, stored && drains);
       ledger.began(calls);
       try {
-        machine.pass(time.upTo(mishap(0.05) ? 2_000 : 30));
+        machine.passTime(time.randomDurationUpTo(mishap(0.05) ? 2_000 : 30));
         ledger.count(
             Seen.PAUSE_DURING_A_STORED_CALL, stored && consumer != null && consumer.isPaused());
         messages.forEach(message -> failAsPlanned(message, stored));
         if (stored && mishap(0.2)) { // it may meet the removal of the last row
           send(copies.get(0).sent().key);
-          machine.pass(time.upTo(5));
+          machine.passTime(time.randomDurationUpTo(5));
         }
         ledger.note(machine, "has done " + copies);
         calls.forEach(ledger::succeeded);
@@ -418,7 +418,7 @@ final class RetryScenario {
       if (poison.contains(message.id()) && !message.text().equals(EDITED)) {
         throw new Unprocessable("never succeeds, on purpose");
       }
-      boolean fails = time.nanos() < failing.getOrDefault(message.id(), 0L);
+      boolean fails = time.nowNanos() < failing.getOrDefault(message.id(), 0L);
       if (fails && message.id().hashCode() % 3 == 0) {
         ledger.count(Seen.POSTPONED_IN_THE_STORE, stored);
         throw new Postponed("on purpose");

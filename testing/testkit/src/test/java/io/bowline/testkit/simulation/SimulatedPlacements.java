@@ -13,11 +13,11 @@ final class SimulatedPlacements implements PlacementStore {
 
   @Override
   public List<Placement> read(Placement.Owner owner) {
-    return all();
+    return readAll();
   }
 
   @Override
-  public List<Placement> all() {
+  public List<Placement> readAll() {
     return placement == null ? List.of() : List.of(placement);
   }
 
@@ -31,6 +31,6 @@ final class SimulatedPlacements implements PlacementStore {
   /** Changes the state as a move does; false if there is no record, or it is in that state. */
   boolean change(Placement.State next) {
     Placement now = placement;
-    return now != null && now.state() != next && replace(now, now.with(next, null));
+    return now != null && now.state() != next && replace(now, now.withState(next, null));
   }
 }

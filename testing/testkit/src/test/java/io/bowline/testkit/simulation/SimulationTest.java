@@ -112,7 +112,7 @@ final class SimulationTest {
   }
 
   private static boolean hasOnlyCuts(long seed) {
-    return new FaultRates(new VirtualTime(seed)).onlyCuts();
+    return new FaultRates(new VirtualTime(seed)).failsOnlyByCuts();
   }
 
   @Test
@@ -166,7 +166,7 @@ final class SimulationTest {
           case POLLS_LONG_WHILE_UNSETTLED -> "health is STUCK for a back-off";
           default -> "sent again while the broker is only slow";
         };
-    seen(wrong, ENOUGH_FOR_EPISODES, seed -> new SimulatedSystem(Simulation.of(seed)).play(flaw));
+    seen(wrong, ENOUGH_FOR_EPISODES, seed -> new SimulatedSystem(Simulation.of(seed)).run(flaw));
   }
 
   @Test

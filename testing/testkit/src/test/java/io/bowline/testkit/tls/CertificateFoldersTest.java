@@ -19,14 +19,14 @@ class CertificateFoldersTest {
   void aCheckoutKeepsItsCertificatesUntilTheyAreOld(@TempDir Path target) throws Exception {
     String first = passwordOfACopy(target);
     assertEquals(first, passwordOfACopy(target));
-    Path kept = target.resolve("test-certificates-1").resolve(CertificateFolders.PASSWORD);
+    Path kept = target.resolve("test-certificates-1").resolve(CertificateFolders.PASSWORD_FILE);
     Files.setLastModifiedTime(kept, FileTime.from(Instant.now().minus(Duration.ofDays(8))));
     assertNotEquals(first, passwordOfACopy(target));
   }
 
   private static String passwordOfACopy(Path target) throws Exception {
     Path copy = Files.createTempDirectory(target, "copy");
-    CertificateFolders.copyKept(target, copy);
-    return Files.readString(copy.resolve(CertificateFolders.PASSWORD));
+    CertificateFolders.copyFromCache(target, copy);
+    return Files.readString(copy.resolve(CertificateFolders.PASSWORD_FILE));
   }
 }

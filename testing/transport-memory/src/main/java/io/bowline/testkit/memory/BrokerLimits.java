@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 enum BrokerLimits {
   KAFKA("Kafka") {
     @Override
-    @Nullable String ruleForNames(String topic, String group) {
+    @Nullable String ruleBrokenByNames(String topic, String group) {
       return topic.matches("(?!\\.{1,2}$)[\\w.-]{1,249}")
           ? null
           : "a topic's name has at most 249 letters, digits, '.', '_' and '-'";
     }
 
     @Override
-    @Nullable String ruleFor(Outgoing message) {
-      long size = message.body().length + headerBytes(message) + KAFKA_FRAMING;
+    @Nullable String ruleBrokenBy(Outgoing message) {
+      long size = message.body().length + headerBytes(message) + KAFKA_FRAMING_BYTES;
       // The transport compresses a dead letter that its headers have made too large.
       return size <= MIB || message.headers().containsKey(DeadLetterHeaders.TOPIC)
           ? null
@@ -35,17 +35,17 @@ enum BrokerLimits {
 
   RABBITMQ("RabbitMQ") {
     @Override
-    @Nullable String ruleForNames(String topic, String group) {
+    @Nullable String ruleBrokenByNames(String topic, String group) {
       if (topic.matches("amq\\..*|.*\\.(lanes|lane-\\d+)")) {
         return "a topic's name does not begin with amq. or end in .lanes or .lane-<number>";
       }
-      return bytes(topic + "." + group.replaceAll("[.%]", "%2E") + ".members") <= 255
+      return utf8Length(topic + "." + group.replaceAll("[.%]", "%2E") + ".members") <= 255
           ? null
           : "topic and group take at most 246 bytes together";
     }
 
     @Override
-    @Nullable String ruleFor(Outgoing message) {
+    @Nullable String ruleBrokenBy(Outgoing message) {
       if (message.body().length > 16 * MIB) {
         return "a body takes at most 16 MiB";
       }
@@ -56,7 +56,7 @@ enum BrokerLimits {
 
   ROCKETMQ("RocketMQ") {
     @Override
-    @Nullable String ruleForNames(String topic, String group) {
+    @Nullable String ruleBrokenByNames(String topic, String group) {
       return topic.replace(".", "--").matches("[\\w-]{1,127}")
               && group.replace(".", "--").matches("[\\w-]{0,120}")
           ? null
@@ -65,7 +65,7 @@ enum BrokerLimits {
     }
 
     @Override
-    @Nullable String ruleFor(Outgoing message) {
+    @Nullable String ruleBrokenBy(Outgoing message) {
       if (message.body().length > 4 * MIB) {
         return "a body takes at most 4 MiB";
       }
@@ -84,19 +84,19 @@ enum BrokerLimits {
   private static final int MIB = 1 << 20;
 
   /** About what a batch and its only record add, in bytes. */
-  private static final int KAFKA_FRAMING = 100;
+  private static final int KAFKA_FRAMING_BYTES = 100;
 
-  private final String broker;
+  private final String brokerName;
 
-  BrokerLimits(String broker) {
-    this.broker = broker;
+  BrokerLimits(String brokerName) {
+    this.brokerName = brokerName;
   }
 
   /** The rule that these names break, or null. The group is empty if there is none. */
-  abstract @Nullable String ruleForNames(String topic, String group);
+  abstract @Nullable String ruleBrokenByNames(String topic, String group);
 
   /** The rule that a message breaks, or null. */
-  abstract @Nullable String ruleFor(Outgoing message);
+  abstract @Nullable String ruleBrokenBy(Outgoing message);
 
   /** Reads the value of the property {@code limits}. */
   static Set<BrokerLimits> parse(String names) {
@@ -119,14 +119,15 @@ enum BrokerLimits {
   }
 
   void checkNames(String topic, String group) {
-    String rule = ruleForNames(topic, group);
+    String rule = ruleBrokenByNames(topic, group);
     if (rule != null) {
       throw new TransportException(
-          Verdict.REFUSED, "%s would refuse %s: %s".formatted(broker, names(topic, group), rule));
+          Verdict.REFUSED,
+          "%s would refuse %s: %s".formatted(brokerName, describeNames(topic, group), rule));
     }
   }
 
-  static String names(String topic, String group) {
+  static String describeNames(String topic, String group) {
     return "topic '" + topic + "'" + (group.isEmpty() ? "" : " with group '" + group + "'");
   }
 
@@ -134,7 +135,7 @@ enum BrokerLimits {
    * Whether a message is clearly within the limits of all brokers. This estimate avoids encoding
    * the headers of a usual message: a char takes at most 3 bytes.
    */
-  static boolean isFarWithinAll(Outgoing message) {
+  static boolean isClearlyWithinAllLimits(Outgoing message) {
     String key = message.key();
     long chars = key == null ? 0 : key.length();
     for (Map.Entry<String, String> header : message.headers().entrySet()) {
@@ -148,22 +149,22 @@ enum BrokerLimits {
 
   @Override
   public String toString() {
-    return broker;
+    return brokerName;
   }
 
-  Optional<String> refusal(Outgoing message) {
-    return Optional.ofNullable(ruleFor(message))
-        .map(rule -> broker + " would refuse it with its default settings: " + rule);
+  Optional<String> findRefusalReason(Outgoing message) {
+    return Optional.ofNullable(ruleBrokenBy(message))
+        .map(rule -> brokerName + " would refuse it with its default settings: " + rule);
   }
 
   private static long headerBytes(Outgoing message) {
-    return bytes(message.key())
+    return utf8Length(message.key())
         + message.headers().entrySet().stream()
-            .mapToLong(header -> bytes(header.getKey()) + bytes(header.getValue()))
+            .mapToLong(header -> utf8Length(header.getKey()) + utf8Length(header.getValue()))
             .sum();
   }
 
-  private static long bytes(@Nullable String text) {
+  private static long utf8Length(@Nullable String text) {
     return text == null ? 0 : text.getBytes(StandardCharsets.UTF_8).length;
   }
 }

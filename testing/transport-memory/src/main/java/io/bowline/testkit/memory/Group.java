@@ -31,12 +31,12 @@ final class Group {
 
   void addLane() {
     lanes.add(new GroupLane(lanes.size()));
-    share();
+    assignFreeLanes();
   }
 
   /** Whether the group has finished everything that a fence names. */
-  boolean isOpen(Fence fence) {
-    return !lanes.get(fence.parent()).holdsUpTo(fence.position());
+  boolean isFenceOpen(Fence fence) {
+    return !lanes.get(fence.parent()).hasUnacceptedUpTo(fence.position());
   }
 
   boolean hasMembers() {
@@ -45,19 +45,19 @@ final class Group {
 
   void join(Membership member) {
     members.add(member);
-    share();
+    assignFreeLanes();
   }
 
   /** Removes members as if they had crashed; their unsettled messages can be delivered at once. */
-  void drop(Predicate<Membership> which) {
+  void removeMembers(Predicate<Membership> which) {
     for (Membership member : List.copyOf(members)) {
       if (which.test(member)) {
-        member.gone = true;
+        member.removed = true;
         members.remove(member);
-        lanes.stream().filter(lane -> lane.owner == member).forEach(GroupLane::free);
+        lanes.stream().filter(lane -> lane.owner == member).forEach(GroupLane::releaseFromOwner);
       }
     }
-    share();
+    assignFreeLanes();
   }
 
   Set<Integer> lanesOf(Membership member) {
@@ -67,29 +67,29 @@ final class Group {
   }
 
   /** The lanes that a member must hand over to others. */
-  Set<Integer> toGiveUp(Membership member) {
+  Set<Integer> lanesToRevoke(Membership member) {
     Set<Integer> leaving = lanesOf(member);
     leaving.removeIf(lane -> members.get(lane % members.size()) == member);
     return leaving;
   }
 
-  void giveUp(Membership member, Set<Integer> leaving) {
+  void revokeLanes(Membership member, Set<Integer> leaving) {
     for (int lane : leaving) {
       if (lanes.get(lane).owner == member) {
-        lanes.get(lane).free();
+        lanes.get(lane).releaseFromOwner();
       }
     }
-    share();
+    assignFreeLanes();
   }
 
   /** Counts the unaccepted messages of each lane, and finds the age of the oldest. */
   Backlog backlog(String topic, String group) {
     Map<Integer, Long> left = new TreeMap<>();
-    lanes.forEach(lane -> left.put(lane.number, (long) lane.size()));
+    lanes.forEach(lane -> left.put(lane.number, (long) lane.unacceptedCount()));
     Backlog all = Backlog.ofLanes(topic, group, left, Quality.EXACT);
     long now = System.nanoTime();
     return lanes.stream()
-        .flatMapToLong(lane -> lane.oldestSince().stream())
+        .flatMapToLong(lane -> lane.oldestStoredAtNanos().stream())
         .map(since -> now - since)
         .max()
         .stream()
@@ -99,7 +99,7 @@ final class Group {
         .orElse(all);
   }
 
-  private void share() {
+  private void assignFreeLanes() {
     if (members.isEmpty()) {
       return;
     }

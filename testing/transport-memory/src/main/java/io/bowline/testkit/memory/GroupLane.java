@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class GroupLane {
   final int number;
   @Nullable Membership owner;
-  private final TreeMap<Long, Pending> pending = new TreeMap<>();
+  private final TreeMap<Long, Pending> unacceptedByOffset = new TreeMap<>();
 
   /** The unaccepted messages that no member holds. */
-  private final TreeMap<Long, Pending> available = new TreeMap<>();
+  private final TreeMap<Long, Pending> deliverableByOffset = new TreeMap<>();
 
   /** A message that the group has not accepted. */
   static final class Pending {
@@ -39,58 +39,58 @@ final class GroupLane {
 
   void add(StoredMessage message) {
     Pending fresh = new Pending(message);
-    pending.put(message.offset(), fresh);
-    available.put(message.offset(), fresh);
+    unacceptedByOffset.put(message.offset(), fresh);
+    deliverableByOffset.put(message.offset(), fresh);
   }
 
-  boolean holds(long offset) {
-    return pending.containsKey(offset);
+  boolean isUnaccepted(long offset) {
+    return unacceptedByOffset.containsKey(offset);
   }
 
-  boolean holdsUpTo(long offset) {
-    return pending.floorKey(offset) != null;
+  boolean hasUnacceptedUpTo(long offset) {
+    return unacceptedByOffset.floorKey(offset) != null;
   }
 
   /** The fence that is the next record to deliver, if any. */
   Optional<Fence> nextFence() {
-    return Optional.ofNullable(available.firstEntry()).map(next -> next.getValue().fence);
+    return Optional.ofNullable(deliverableByOffset.firstEntry()).map(next -> next.getValue().fence);
   }
 
-  void forget(long offset) {
-    pending.remove(offset);
-    available.remove(offset);
+  void removeMessage(long offset) {
+    unacceptedByOffset.remove(offset);
+    deliverableByOffset.remove(offset);
   }
 
   /** The pending messages, oldest first. */
-  Stream<StoredMessage> messages() {
-    return pending.values().stream().map(one -> one.stored);
+  Stream<StoredMessage> unacceptedMessages() {
+    return unacceptedByOffset.values().stream().map(one -> one.stored);
   }
 
-  int size() {
-    return pending.size();
+  int unacceptedCount() {
+    return unacceptedByOffset.size();
   }
 
   /** When the oldest unaccepted message was stored; empty if there is none. */
-  OptionalLong oldestSince() {
-    return pending.isEmpty()
+  OptionalLong oldestStoredAtNanos() {
+    return unacceptedByOffset.isEmpty()
         ? OptionalLong.empty()
-        : OptionalLong.of(pending.firstEntry().getValue().stored.since());
+        : OptionalLong.of(unacceptedByOffset.firstEntry().getValue().stored.storedAtNanos());
   }
 
   /** Delivers the oldest available message; null if there is none, or it is a closed fence. */
-  @Nullable MemoryDelivery take(Membership member, Predicate<Fence> open) {
-    if (available.isEmpty() || !nextFence().map(open::test).orElse(true)) {
+  @Nullable MemoryDelivery deliverNext(Membership member, Predicate<Fence> open) {
+    if (deliverableByOffset.isEmpty() || !nextFence().map(open::test).orElse(true)) {
       return null;
     }
-    Pending next = available.pollFirstEntry().getValue();
+    Pending next = deliverableByOffset.pollFirstEntry().getValue();
     next.holder = member;
     next.attempts++;
     return new MemoryDelivery(next.stored, next.attempts, member);
   }
 
   /** Whether the member still holds this delivery. */
-  boolean owns(MemoryDelivery delivery) {
-    Pending held = pending.get(delivery.offset());
+  boolean isStillHeld(MemoryDelivery delivery) {
+    Pending held = unacceptedByOffset.get(delivery.offset());
     return held != null
         && held.holder == delivery.member()
         && held.attempts == delivery.attempt()
@@ -98,11 +98,11 @@ final class GroupLane {
   }
 
   /** Releases all deliveries of an owner that has gone. */
-  void free() {
-    for (Pending held : pending.values()) {
+  void releaseFromOwner() {
+    for (Pending held : unacceptedByOffset.values()) {
       if (held.holder != null) {
         held.holder = null;
-        available.put(held.stored.offset(), held);
+        deliverableByOffset.put(held.stored.offset(), held);
       }
     }
     owner = null;

@@ -13,7 +13,7 @@ public final class InMemoryAttemptStore implements AttemptStore {
   /** The maximum number of messages with counts: 100,000. */
   public static final int MOST = 100_000;
 
-  private final Map<AttemptKey, Integer> counts = new HashMap<>();
+  private final Map<AttemptKey, Integer> attemptsByMessage = new HashMap<>();
 
   /** Creates an empty store. */
   public InMemoryAttemptStore() {}
@@ -25,29 +25,31 @@ public final class InMemoryAttemptStore implements AttemptStore {
    */
   @Override
   public synchronized List<Integer> begin(List<AttemptKey> messages) {
-    if (counts.size() + messages.size() > MOST) {
+    if (attemptsByMessage.size() + messages.size() > MOST) {
       throw new IllegalStateException(
           "Attempts at %,d messages are counted in memory, and no more can be: clear them"
-              .formatted(counts.size()));
+              .formatted(attemptsByMessage.size()));
     }
     List<Integer> now = new ArrayList<>();
-    messages.forEach(message -> now.add(counts.merge(message, 1, Integer::sum)));
+    messages.forEach(message -> now.add(attemptsByMessage.merge(message, 1, Integer::sum)));
     return now;
   }
 
   @Override
   public synchronized void forgive(List<AttemptKey> messages) {
     messages.forEach(
-        message -> counts.computeIfPresent(message, (key, count) -> count > 1 ? count - 1 : null));
+        message ->
+            attemptsByMessage.computeIfPresent(
+                message, (key, count) -> count > 1 ? count - 1 : null));
   }
 
   @Override
   public synchronized void clear(List<AttemptKey> messages) {
-    messages.forEach(counts::remove);
+    messages.forEach(attemptsByMessage::remove);
   }
 
   /** The number of counted attempts of a message. */
   public synchronized int attempts(AttemptKey message) {
-    return counts.getOrDefault(message, 0);
+    return attemptsByMessage.getOrDefault(message, 0);
   }
 }

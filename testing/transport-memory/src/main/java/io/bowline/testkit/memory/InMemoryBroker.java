@@ -47,7 +47,7 @@ public final class InMemoryBroker {
   /** The default of {@link #limitMessages}, in bytes of body and headers. */
   public static final int MESSAGE_LIMIT = 4 * 1024 * 1024;
 
-  private static final Map<String, InMemoryBroker> NAMED = new ConcurrentHashMap<>();
+  private static final Map<String, InMemoryBroker> BROKERS_BY_NAME = new ConcurrentHashMap<>();
 
   static {
     // If core is a module, initializing Transports exports its engines to the class path.
@@ -60,10 +60,10 @@ public final class InMemoryBroker {
 
   private final String name;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition changed = lock.newCondition();
+  private final Condition stateChanged = lock.newCondition();
   private final Map<String, Topic> topics = new TreeMap<>();
   private final Intake intake = new Intake(this);
-  private long changes;
+  private long changeCount;
   private boolean paused;
   private boolean killed;
 
@@ -77,7 +77,8 @@ public final class InMemoryBroker {
    * @throws IllegalArgumentException if the name is blank
    */
   public static InMemoryBroker named(String name) {
-    return NAMED.computeIfAbsent(Names.required("broker name", name), InMemoryBroker::new);
+    return BROKERS_BY_NAME.computeIfAbsent(
+        Names.requireNonBlank("broker name", name), InMemoryBroker::new);
   }
 
   /** The address for clients: {@code memory://name}. */
@@ -87,12 +88,12 @@ public final class InMemoryBroker {
 
   /** Stops answering until {@link #resume}: sends end as UNKNOWN, and are stored later. */
   public void pause() {
-    change(() -> paused = true);
+    changeAndSignal(() -> paused = true);
   }
 
   /** Continues after {@link #pause}. */
   public void resume() {
-    change(() -> paused = false);
+    changeAndSignal(() -> paused = false);
   }
 
   /**
@@ -100,18 +101,18 @@ public final class InMemoryBroker {
    * messages are kept.
    */
   public void kill() {
-    change(
+    changeAndSignal(
         () -> {
           killed = true;
           paused = false;
-          intake.cut();
-          drop(member -> true);
+          intake.cutConnections();
+          removeMembers(member -> true);
         });
   }
 
   /** Restarts the broker after {@link #kill}. */
   public void start() {
-    change(() -> killed = false);
+    changeAndSignal(() -> killed = false);
   }
 
   /**
@@ -119,7 +120,7 @@ public final class InMemoryBroker {
    * failed before the message arrived.
    */
   public void failNext(int sends, Verdict verdict) {
-    change(() -> intake.failNext(sends, verdict));
+    changeAndSignal(() -> intake.failNext(sends, verdict));
   }
 
   /**
@@ -128,7 +129,7 @@ public final class InMemoryBroker {
    */
   public void failMatching(Predicate<Outgoing> which) {
     Objects.requireNonNull(which, "which");
-    change(() -> intake.failMatching(which));
+    changeAndSignal(() -> intake.failMatching(which));
   }
 
   /**
@@ -136,17 +137,17 @@ public final class InMemoryBroker {
    * confirm.
    */
   public void cutAfterStoring(int sends) {
-    change(() -> intake.cutAfterStoring(sends));
+    changeAndSignal(() -> intake.cutAfterStoring(sends));
   }
 
   /** Refuses messages with more than this many bytes of body and headers. */
   public void limitMessages(int bytes) {
-    change(() -> intake.limitMessages(bytes));
+    changeAndSignal(() -> intake.limitMessages(bytes));
   }
 
   /** Deletes stored messages, so that no group receives them any more. */
   public int lose(String topic, Predicate<Outgoing> which) {
-    return locked(() -> existing(topic).lose(which));
+    return withLock(() -> requireTopic(topic).deleteMatching(which));
   }
 
   /**
@@ -154,7 +155,7 @@ public final class InMemoryBroker {
    * admin().grow}, without regard to the order of keys.
    */
   public void addLanes(String topic, int lanes) {
-    change(() -> existing(topic).extend(lanes));
+    changeAndSignal(() -> requireTopic(topic).growToLanes(lanes));
   }
 
   /**
@@ -164,7 +165,7 @@ public final class InMemoryBroker {
    * @throws IllegalArgumentException if it is not a transport of this broker
    */
   public void crash(Transport transport) {
-    if (!(transport instanceof MemoryTransport client) || !client.isOf(this)) {
+    if (!(transport instanceof MemoryTransport client) || !client.isClientOf(this)) {
       throw new IllegalArgumentException("Not a transport of " + address() + ": " + transport);
     }
     client.crash();
@@ -174,23 +175,27 @@ public final class InMemoryBroker {
    * Removes all members of a group, as if their leases had expired. They join again when they poll.
    */
   public void expireMembers(String topic, String group) {
-    change(() -> existing(topic).group(group).drop(member -> true));
+    changeAndSignal(
+        () -> requireTopic(topic).getOrCreateGroup(group).removeMembers(member -> true));
   }
 
   /** The stored messages of a topic, by lane, oldest first. */
   public List<Outgoing> stored(String topic) {
-    return locked(
+    return withLock(
         () -> {
           List<Outgoing> all = new ArrayList<>();
-          existing(topic).lanes.forEach(lane -> lane.forEach(kept -> all.add(kept.message())));
+          requireTopic(topic).lanes.forEach(lane -> lane.forEach(kept -> all.add(kept.message())));
           return all;
         });
   }
 
   /** The number of messages of a topic that a group has not accepted. */
   public int unaccepted(String topic, String group) {
-    return locked(
-        () -> existing(topic).group(group).lanes.stream().mapToInt(GroupLane::size).sum());
+    return withLock(
+        () ->
+            requireTopic(topic).getOrCreateGroup(group).lanes.stream()
+                .mapToInt(GroupLane::unacceptedCount)
+                .sum());
   }
 
   @Override
@@ -203,7 +208,7 @@ public final class InMemoryBroker {
   }
 
   /** Whether the broker answers. Guarded by the lock. */
-  boolean reachable() {
+  boolean isReachable() {
     return !paused && !killed;
   }
 
@@ -211,11 +216,11 @@ public final class InMemoryBroker {
     return killed;
   }
 
-  @Nullable Topic find(String topic) {
+  @Nullable Topic findTopic(String topic) {
     return topics.get(topic);
   }
 
-  Topic existing(String topic) {
+  Topic requireTopic(String topic) {
     Topic found = topics.get(topic);
     if (found == null) {
       throw new TransportException(
@@ -229,19 +234,21 @@ public final class InMemoryBroker {
     return found;
   }
 
-  List<String> topics() {
+  List<String> topicNames() {
     return topics.keySet().stream().sorted().toList();
   }
 
-  void create(String topic, int lanes) {
+  void createTopic(String topic, int lanes) {
     topics.put(topic, new Topic(lanes));
   }
 
-  void drop(Predicate<Membership> which) {
-    topics.values().forEach(topic -> topic.groups.values().forEach(group -> group.drop(which)));
+  void removeMembers(Predicate<Membership> which) {
+    topics
+        .values()
+        .forEach(topic -> topic.groups.values().forEach(group -> group.removeMembers(which)));
   }
 
-  <T> T locked(Supplier<T> work) {
+  <T> T withLock(Supplier<T> work) {
     lock.lock();
     try {
       return work.get();
@@ -251,12 +258,12 @@ public final class InMemoryBroker {
   }
 
   /** Changes the state and notifies waiting threads. */
-  void change(Runnable work) {
+  void changeAndSignal(Runnable work) {
     lock.lock();
     try {
       work.run();
-      changes++;
-      changed.signalAll();
+      changeCount++;
+      stateChanged.signalAll();
     } finally {
       lock.unlock();
     }
@@ -264,10 +271,10 @@ public final class InMemoryBroker {
 
   /** Waits for a change, at most this long. The caller holds the lock. */
   void awaitChange(long nanos) throws InterruptedException {
-    long before = changes;
+    long before = changeCount;
     long left = nanos;
-    while (changes == before && left > 0) {
-      left = changed.awaitNanos(left);
+    while (changeCount == before && left > 0) {
+      left = stateChanged.awaitNanos(left);
     }
   }
 
@@ -277,7 +284,7 @@ public final class InMemoryBroker {
   boolean awaitReachable(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     boolean interrupted = false;
-    while (!reachable() && !interrupted && deadline - System.nanoTime() > 0) {
+    while (!isReachable() && !interrupted && deadline - System.nanoTime() > 0) {
       try {
         awaitChange(deadline - System.nanoTime());
       } catch (InterruptedException e) {
@@ -285,12 +292,12 @@ public final class InMemoryBroker {
         Thread.currentThread().interrupt();
       }
     }
-    return reachable();
+    return isReachable();
   }
 
   /** Runs an operation that must be answered within the connect timeout. */
-  <T> T answered(Duration timeout, String what, Supplier<T> work) {
-    return locked(
+  <T> T runWhenReachable(Duration timeout, String what, Supplier<T> work) {
+    return withLock(
         () -> {
           if (!awaitReachable(timeout)) {
             throw new TransportException(

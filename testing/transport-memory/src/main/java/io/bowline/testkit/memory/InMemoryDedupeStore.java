@@ -22,7 +22,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   /** The default lease: 1 min. */
   public static final Duration DEFAULT_LEASE = Duration.ofMinutes(1);
 
-  private static final Duration REMEMBERS = Duration.ofDays(365);
+  private static final Duration REPORTED_RETENTION = Duration.ofDays(365);
 
   private final Map<DedupeKey, Row> rows;
   private final Duration lease;
@@ -30,11 +30,11 @@ public final class InMemoryDedupeStore implements DedupeStore {
   /**
    * A claimed or processed message.
    *
-   * @param until the end of the lease, by {@link System#nanoTime}
+   * @param leaseEndNanos the end of the lease, by {@link System#nanoTime}
    */
-  private record Row(String token, boolean done, long until) {
-    boolean isFree() {
-      return !done && until - System.nanoTime() <= 0;
+  private record Row(String token, boolean done, long leaseEndNanos) {
+    boolean isExpiredClaim() {
+      return !done && leaseEndNanos - System.nanoTime() <= 0;
     }
   }
 
@@ -60,7 +60,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
 
   @Override
   public Duration remembers() {
-    return REMEMBERS;
+    return REPORTED_RETENTION;
   }
 
   @Override
@@ -68,7 +68,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
     return "the store in memory";
   }
 
-  private Row row(String token) {
+  private Row newClaimRow(String token) {
     return new Row(token, false, System.nanoTime() + lease.toNanos());
   }
 
@@ -81,22 +81,22 @@ public final class InMemoryDedupeStore implements DedupeStore {
   public Answer claim(DedupeKey message) {
     synchronized (rows) {
       Row row = rows.get(message);
-      if (row != null && !row.isFree()) {
+      if (row != null && !row.isExpiredClaim()) {
         return row.done
             ? new Answer.Done()
-            : new Answer.Busy(Duration.ofNanos(Math.max(0, row.until - System.nanoTime())));
+            : new Answer.Busy(Duration.ofNanos(Math.max(0, row.leaseEndNanos - System.nanoTime())));
       }
       if (rows.size() >= MOST) {
         throw new IllegalStateException(
             "%,d messages are kept in memory, and no more can be".formatted(MOST));
       }
       String token = UUID.randomUUID().toString();
-      rows.put(message, row(token));
+      rows.put(message, newClaimRow(token));
       return new Answer.Mine(new Claim(message, token));
     }
   }
 
-  private static boolean isOf(@Nullable Row row, Claim claim) {
+  private static boolean belongsToClaim(@Nullable Row row, Claim claim) {
     return row != null && row.token.equals(claim.token());
   }
 
@@ -105,8 +105,8 @@ public final class InMemoryDedupeStore implements DedupeStore {
     synchronized (rows) {
       for (Claim claim : claims) {
         Row row = rows.get(claim.message());
-        if (row != null && isOf(row, claim) && !row.done) {
-          rows.put(claim.message(), row(claim.token()));
+        if (row != null && belongsToClaim(row, claim) && !row.done) {
+          rows.put(claim.message(), newClaimRow(claim.token()));
         }
       }
     }
@@ -116,7 +116,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   public boolean done(Claim claim) {
     synchronized (rows) {
       Row row = rows.get(claim.message());
-      boolean ours = isOf(row, claim);
+      boolean ours = belongsToClaim(row, claim);
       if (ours || row == null) {
         rows.put(claim.message(), new Row(claim.token(), true, 0));
       }
@@ -128,7 +128,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   public void release(Claim claim) {
     synchronized (rows) {
       Row row = rows.get(claim.message());
-      if (row != null && isOf(row, claim) && !row.done) {
+      if (row != null && belongsToClaim(row, claim) && !row.done) {
         rows.remove(claim.message());
       }
     }

@@ -7,13 +7,13 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Reserves blocks of numbers in memory, for tests; they are unique in this JVM. Thread-safe. */
 public final class InMemoryIdBlocks implements IdBlocks {
-  private final AtomicLong next = new AtomicLong(1);
+  private final AtomicLong nextNumber = new AtomicLong(1);
 
   /** Creates a counter that starts at 1. */
   public InMemoryIdBlocks() {}
 
   @Override
   public IdBlock reserve(int most) {
-    return new IdBlock(next.getAndAdd(most), most);
+    return new IdBlock(nextNumber.getAndAdd(most), most);
   }
 }

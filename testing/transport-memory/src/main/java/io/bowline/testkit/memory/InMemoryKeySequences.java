@@ -16,7 +16,7 @@ public final class InMemoryKeySequences implements KeySequences {
   /** The maximum number of keys: 100,000. */
   public static final int MOST = 100_000;
 
-  private final Map<Counted, Long> last = new HashMap<>();
+  private final Map<Counted, Long> lastNumberByKey = new HashMap<>();
 
   private record Counted(String source, SequenceKey key) {}
 
@@ -30,17 +30,19 @@ public final class InMemoryKeySequences implements KeySequences {
    */
   @Override
   public synchronized List<Long> next(String source, List<SequenceKey> keys, Duration longest) {
-    if (last.size() + keys.size() > MOST) {
+    if (lastNumberByKey.size() + keys.size() > MOST) {
       throw new IllegalStateException(
-          "%,d keys are counted in memory, and no more can be: use a store".formatted(last.size()));
+          "%,d keys are counted in memory, and no more can be: use a store"
+              .formatted(lastNumberByKey.size()));
     }
     List<Long> numbers = new ArrayList<>();
-    keys.forEach(key -> numbers.add(last.merge(new Counted(source, key), 1L, Long::sum)));
+    keys.forEach(
+        key -> numbers.add(lastNumberByKey.merge(new Counted(source, key), 1L, Long::sum)));
     return numbers;
   }
 
   /** The last number of a key; 0 if there is none. */
   public synchronized long last(String source, SequenceKey key) {
-    return last.getOrDefault(new Counted(source, key), 0L);
+    return lastNumberByKey.getOrDefault(new Counted(source, key), 0L);
   }
 }

@@ -10,44 +10,45 @@ import java.util.Optional;
 
 /** Leases locks in memory, for tests in one JVM. Thread-safe. */
 public final class InMemoryLockLeases implements LockLeases {
-  private final Map<String, Row> rows = new HashMap<>();
+  private final Map<String, Row> locksByName = new HashMap<>();
 
   /**
    * A leased lock.
    *
-   * @param freeAt its expiry, in nanoseconds of the steady clock
+   * @param freeAtNanos its expiry, in nanoseconds of the steady clock
    */
-  private record Row(String owner, long token, long freeAt) {}
+  private record Row(String owner, long token, long freeAtNanos) {}
 
   /** Creates an empty store. */
   public InMemoryLockLeases() {}
 
   @Override
   public synchronized Optional<LockLease> take(String name, String owner, Duration length) {
-    Row row = rows.get(name);
-    if (row != null && row.freeAt - System.nanoTime() > 0) {
+    Row row = locksByName.get(name);
+    if (row != null && row.freeAtNanos - System.nanoTime() > 0) {
       return Optional.empty();
     }
     long token = row == null ? 1 : row.token + 1;
-    rows.put(name, new Row(owner, token, System.nanoTime() + length.toNanos()));
+    locksByName.put(name, new Row(owner, token, System.nanoTime() + length.toNanos()));
     return Optional.of(new LockLease(name, owner, token));
   }
 
   @Override
   public synchronized boolean renew(LockLease lease, Duration length) {
-    Row row = rows.get(lease.name());
+    Row row = locksByName.get(lease.name());
     if (row == null || !row.owner.equals(lease.owner())) {
       return false;
     }
-    rows.put(lease.name(), new Row(row.owner, row.token, System.nanoTime() + length.toNanos()));
+    locksByName.put(
+        lease.name(), new Row(row.owner, row.token, System.nanoTime() + length.toNanos()));
     return true;
   }
 
   @Override
   public synchronized void giveBack(LockLease lease) {
-    Row row = rows.get(lease.name());
+    Row row = locksByName.get(lease.name());
     if (row != null && row.owner.equals(lease.owner())) {
-      rows.put(lease.name(), new Row("", row.token, System.nanoTime()));
+      locksByName.put(lease.name(), new Row("", row.token, System.nanoTime()));
     }
   }
 }

@@ -44,43 +44,43 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   /** The maximum number of waiting messages, and that of scheduled ones: 100,000. */
   public static final int MOST = 100_000;
 
-  private static final int LANES = 8;
+  private static final int LANE_COUNT = 8;
 
   /** Releases fill the outbox up to this many messages, and then only with other topics. */
-  private static final int MOST_RELEASED = 10_000;
+  private static final int RELEASE_BACKLOG_LIMIT = 10_000;
 
   private final String name;
   private final Clock clock;
   private final Object lock = new Object();
-  private final TreeMap<Long, Waiting> rows = new TreeMap<>();
-  private final Map<String, Long> relays = new HashMap<>();
-  private final Map<Integer, Lent> lanes = new HashMap<>();
-  private final Map<String, Parked> parked = new LinkedHashMap<>();
+  private final TreeMap<Long, Waiting> rowsById = new TreeMap<>();
+  private final Map<String, Long> expiryNanosByRelay = new HashMap<>();
+  private final Map<Integer, Lent> leasesByLane = new HashMap<>();
+  private final Map<String, Parked> parkedByToken = new LinkedHashMap<>();
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
 
   /** The scheduled messages by id, in the order of scheduling. */
-  private final Map<String, Planned> scheduled = new LinkedHashMap<>();
+  private final Map<String, Planned> scheduledById = new LinkedHashMap<>();
 
   private long lastId;
 
   /** A scheduled message, with times in milliseconds since 1970. */
-  private record Planned(Message message, long due, long since) {
-    Scheduled shown() {
+  private record Planned(Message message, long dueMillis, long scheduledAtMillis) {
+    Scheduled toScheduled() {
       return new Scheduled(
           message.id().orElseThrow(),
           message.topic(),
           message.key().orElse(""),
-          Instant.ofEpochMilli(due));
+          Instant.ofEpochMilli(dueMillis));
     }
   }
 
-  private record Waiting(OutboxRow row, long since, int lane, String keyDigest) {
-    Waiting(OutboxRow row, long since) {
-      this(row, since, laneOf(row.message()), keyDigestOf(row.message()));
+  private record Waiting(OutboxRow row, long appendedAtNanos, int lane, String keyDigest) {
+    Waiting(OutboxRow row, long appendedAtNanos) {
+      this(row, appendedAtNanos, laneOf(row.message()), keyDigestOf(row.message()));
     }
 
     private static int laneOf(Message message) {
-      return Lanes.of(message.key().orElse(message.id().orElseThrow()), LANES);
+      return Lanes.of(message.key().orElse(message.id().orElseThrow()), LANE_COUNT);
     }
 
     private static String keyDigestOf(Message message) {
@@ -88,9 +88,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  private record Lent(LaneLease lease, long until) {
-    boolean isOver(long now) {
-      return until - now <= 0;
+  private record Lent(LaneLease lease, long expiryNanos) {
+    boolean isExpired(long now) {
+      return expiryNanos - now <= 0;
     }
   }
 
@@ -106,8 +106,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public InMemoryOutboxStore(String name, Clock clock) {
     this.name = name;
     this.clock = Objects.requireNonNull(clock);
-    for (int lane = 0; lane < LANES; lane++) {
-      lanes.put(lane, new Lent(new LaneLease(lane, "", 0), nanos()));
+    for (int lane = 0; lane < LANE_COUNT; lane++) {
+      leasesByLane.put(lane, new Lent(new LaneLease(lane, "", 0), nowNanos()));
     }
   }
 
@@ -118,12 +118,12 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    */
   public void append(List<Message> messages) {
     synchronized (lock) {
-      if (rows.size() + messages.size() > MOST) {
+      if (rowsById.size() + messages.size() > MOST) {
         throw new IllegalStateException("%,d messages wait in memory".formatted(MOST));
       }
-      messages.forEach(this::add);
+      messages.forEach(this::addRow);
     }
-    wake();
+    notifyListeners();
   }
 
   /**
@@ -134,12 +134,13 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   @Internal
   public void appendAs(long id, Message message) {
     synchronized (lock) {
-      if (rows.putIfAbsent(id, new Waiting(new OutboxRow(id, 0, message), nanos())) != null) {
+      if (rowsById.putIfAbsent(id, new Waiting(new OutboxRow(id, 0, message), nowNanos()))
+          != null) {
         throw new IllegalArgumentException("A message waits under id " + id);
       }
       lastId = Math.max(lastId, id);
     }
-    wake();
+    notifyListeners();
   }
 
   /**
@@ -150,18 +151,18 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   @Internal
   public long highestId() {
     synchronized (lock) {
-      return rows.isEmpty() ? 0 : rows.lastKey();
+      return rowsById.isEmpty() ? 0 : rowsById.lastKey();
     }
   }
 
   /** A clock that cannot jump, as that of a simulation, also measures leases and ages. */
-  private long nanos() {
+  private long nowNanos() {
     return clock instanceof SteadyClock steady ? steady.nanos() : System.nanoTime();
   }
 
-  private void add(Message message) {
+  private void addRow(Message message) {
     lastId++;
-    rows.put(lastId, new Waiting(new OutboxRow(lastId, 0, message), nanos()));
+    rowsById.put(lastId, new Waiting(new OutboxRow(lastId, 0, message), nowNanos()));
   }
 
   /**
@@ -172,15 +173,15 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    * @throws IllegalStateException if {@link #MOST} messages are scheduled
    */
   public void schedule(Message message, Instant due) {
-    String id = Names.required("message id", message.id().orElse(""));
+    String id = Names.requireNonBlank("message id", message.id().orElse(""));
     ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
     Planned planned = new Planned(message, ScheduledSends.dueMillis(due), clock.millis());
     synchronized (lock) {
-      if (scheduled.size() == MOST) {
+      if (scheduledById.size() == MOST) {
         throw new IllegalStateException("%,d messages are scheduled in memory".formatted(MOST));
       }
-      if (scheduled.putIfAbsent(id, planned) != null) {
-        throw ScheduledSends.idInUse(name, id);
+      if (scheduledById.putIfAbsent(id, planned) != null) {
+        throw ScheduledSends.idInUseError(name, id);
       }
     }
   }
@@ -192,11 +193,12 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    * @throws IllegalArgumentException if the time is in the year 3000 or later
    */
   public boolean reschedule(String id, Instant due) {
-    Names.required("message id", id);
+    Names.requireNonBlank("message id", id);
     long millis = ScheduledSends.dueMillis(due);
     long now = clock.millis();
     synchronized (lock) {
-      return scheduled.computeIfPresent(id, (same, old) -> new Planned(old.message, millis, now))
+      return scheduledById.computeIfPresent(
+              id, (same, old) -> new Planned(old.message, millis, now))
           != null;
     }
   }
@@ -207,33 +209,36 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    * @return false if it is released, cancelled or unknown
    */
   public boolean cancel(String id) {
-    Names.required("message id", id);
+    Names.requireNonBlank("message id", id);
     synchronized (lock) {
-      return scheduled.remove(id) != null;
+      return scheduledById.remove(id) != null;
     }
   }
 
   /** The scheduled messages that are due first, at most this many. */
   public List<Scheduled> scheduled(int most) {
     synchronized (lock) {
-      return dueBy(Long.MAX_VALUE).limit(most).map(Planned::shown).toList();
+      return messagesDueBy(Long.MAX_VALUE).limit(most).map(Planned::toScheduled).toList();
     }
   }
 
   /** The scheduled messages that are due by this time, in the order of release. */
-  private Stream<Planned> dueBy(long time) {
-    return scheduled.values().stream()
-        .filter(one -> one.due <= time)
-        .sorted(Comparator.comparingLong(Planned::due));
+  private Stream<Planned> messagesDueBy(long time) {
+    return scheduledById.values().stream()
+        .filter(one -> one.dueMillis <= time)
+        .sorted(Comparator.comparingLong(Planned::dueMillis));
   }
 
   @Override
   public Duration overdue() {
     long now = clock.millis();
     synchronized (lock) {
-      return dueBy(now)
+      return messagesDueBy(now)
           .findFirst()
-          .map(first -> Duration.ofMillis(Math.max(1, now - Math.max(first.due, first.since))))
+          .map(
+              first ->
+                  Duration.ofMillis(
+                      Math.max(1, now - Math.max(first.dueMillis, first.scheduledAtMillis))))
           .orElse(Duration.ZERO);
     }
   }
@@ -242,50 +247,51 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public int releaseDue() {
     long now = clock.millis();
     synchronized (lock) {
-      long room = Math.min(MOST_RELEASED - unparked().count(), MOST - rows.size());
-      List<Planned> due = room > 0 ? dueBy(now).limit(room).toList() : dueOfOtherTopics(now);
+      long room = Math.min(RELEASE_BACKLOG_LIMIT - unparkedRows().count(), MOST - rowsById.size());
+      List<Planned> due =
+          room > 0 ? messagesDueBy(now).limit(room).toList() : dueOfOtherTopics(now);
       for (Planned one : due) {
-        add(one.message);
-        scheduled.remove(one.message.id().orElseThrow());
+        addRow(one.message);
+        scheduledById.remove(one.message.id().orElseThrow());
       }
       return due.size();
     }
   }
 
-  private Stream<Waiting> unparked() {
-    return rows.values().stream().filter(row -> !parked.containsKey(row.keyDigest()));
+  private Stream<Waiting> unparkedRows() {
+    return rowsById.values().stream().filter(row -> !parkedByToken.containsKey(row.keyDigest()));
   }
 
   /** The due messages of the topics that do not fill the outbox. */
   private List<Planned> dueOfOtherTopics(long now) {
     TopicBacklogs backlogs =
         TopicBacklogs.of(
-            unparked()
+            unparkedRows()
                 .collect(
                     Collectors.groupingBy(one -> one.row.message().topic(), Collectors.counting())),
-            MOST_RELEASED,
-            TopicBacklogs.ceiling(MOST) - rows.size());
-    return dueBy(now)
+            RELEASE_BACKLOG_LIMIT,
+            TopicBacklogs.releaseCeiling(MOST) - rowsById.size());
+    return messagesDueBy(now)
         .filter(one -> !backlogs.topics().contains(one.message.topic()))
-        .limit(backlogs.room())
+        .limit(backlogs.releasableCount())
         .toList();
   }
 
   @Override
   public long countScheduled(long most) {
     synchronized (lock) {
-      return Math.min(most, scheduled.size());
+      return Math.min(most, scheduledById.size());
     }
   }
 
   /** Deletes messages without sending them. */
   public void lose(List<Long> ids) {
     synchronized (lock) {
-      ids.forEach(rows::remove);
+      ids.forEach(rowsById::remove);
     }
   }
 
-  private void wake() {
+  private void notifyListeners() {
     listeners.forEach(Runnable::run);
   }
 
@@ -296,40 +302,44 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
 
   @Override
   public int lanes() {
-    return LANES;
+    return LANE_COUNT;
   }
 
   @Override
   public Standing beat(String relay, Duration lease) {
     synchronized (lock) {
-      long until = nanos() + lease.toNanos();
-      relays.put(relay, until);
-      relays.values().removeIf(end -> end - nanos() <= 0);
+      long until = nowNanos() + lease.toNanos();
+      expiryNanosByRelay.put(relay, until);
+      expiryNanosByRelay.values().removeIf(end -> end - nowNanos() <= 0);
       List<LaneLease> mine = new ArrayList<>();
       int free = 0;
-      for (Map.Entry<Integer, Lent> one : lanes.entrySet()) {
+      for (Map.Entry<Integer, Lent> one : leasesByLane.entrySet()) {
         Lent lent = one.getValue();
         if (lent.lease.relay().equals(relay)) {
           one.setValue(new Lent(lent.lease, until));
           mine.add(lent.lease);
-        } else if (lent.isOver(nanos())) {
+        } else if (lent.isExpired(nowNanos())) {
           free++;
         }
       }
-      return new Standing(mine, relays.size(), free);
+      return new Standing(mine, expiryNanosByRelay.size(), free);
     }
   }
 
   @Override
   public boolean isUnchanged(String relay, Standing known) {
     synchronized (lock) {
-      long now = nanos();
-      relays.values().removeIf(end -> end - now <= 0);
+      long now = nowNanos();
+      expiryNanosByRelay.values().removeIf(end -> end - now <= 0);
       List<LaneLease> leased =
-          lanes.values().stream().filter(lent -> !lent.isOver(now)).map(Lent::lease).toList();
+          leasesByLane.values().stream()
+              .filter(lent -> !lent.isExpired(now))
+              .map(Lent::lease)
+              .toList();
       List<LaneLease> mine = leased.stream().filter(one -> one.relay().equals(relay)).toList();
-      return relays.containsKey(relay)
-          && known.equals(new Standing(mine, relays.size(), LANES - leased.size()));
+      return expiryNanosByRelay.containsKey(relay)
+          && known.equals(
+              new Standing(mine, expiryNanosByRelay.size(), LANE_COUNT - leased.size()));
     }
   }
 
@@ -337,11 +347,11 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public List<LaneLease> take(String relay, int most, Duration lease) {
     synchronized (lock) {
       List<LaneLease> taken = new ArrayList<>();
-      for (Map.Entry<Integer, Lent> one : lanes.entrySet()) {
+      for (Map.Entry<Integer, Lent> one : leasesByLane.entrySet()) {
         Lent lent = one.getValue();
-        if (taken.size() < most && lent.isOver(nanos())) {
+        if (taken.size() < most && lent.isExpired(nowNanos())) {
           LaneLease fresh = new LaneLease(one.getKey(), relay, lent.lease.epoch() + 1);
-          one.setValue(new Lent(fresh, nanos() + lease.toNanos()));
+          one.setValue(new Lent(fresh, nowNanos() + lease.toNanos()));
           taken.add(fresh);
         }
       }
@@ -350,44 +360,44 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   private boolean isHeld(LaneLease lease) {
-    return lanes.getOrDefault(lease.lane(), new Lent(lease, 0)).lease.equals(lease);
+    return leasesByLane.getOrDefault(lease.lane(), new Lent(lease, 0)).lease.equals(lease);
   }
 
-  private void free(LaneLease lease) {
+  private void releaseLane(LaneLease lease) {
     LaneLease unowned = new LaneLease(lease.lane(), "", lease.epoch());
-    lanes.put(lease.lane(), new Lent(unowned, nanos()));
+    leasesByLane.put(lease.lane(), new Lent(unowned, nowNanos()));
   }
 
   @Override
   public void giveBack(List<LaneLease> leases) {
     synchronized (lock) {
-      leases.stream().filter(this::isHeld).forEach(this::free);
+      leases.stream().filter(this::isHeld).forEach(this::releaseLane);
     }
   }
 
   @Override
   public void leave(String relay) {
     synchronized (lock) {
-      relays.remove(relay);
-      List<LaneLease> all = lanes.values().stream().map(Lent::lease).toList();
-      all.stream().filter(lease -> lease.relay().equals(relay)).forEach(this::free);
+      expiryNanosByRelay.remove(relay);
+      List<LaneLease> all = leasesByLane.values().stream().map(Lent::lease).toList();
+      all.stream().filter(lease -> lease.relay().equals(relay)).forEach(this::releaseLane);
     }
   }
 
   @Override
   public List<Integer> ready(String relay) {
     synchronized (lock) {
-      return rows.values().stream()
-          .filter(row -> !parked.containsKey(row.keyDigest()))
+      return rowsById.values().stream()
+          .filter(row -> !parkedByToken.containsKey(row.keyDigest()))
           .map(Waiting::lane)
           .distinct()
-          .filter(lane -> relay.equals(owner(lane)))
+          .filter(lane -> relay.equals(ownerOfLane(lane)))
           .toList();
     }
   }
 
-  private String owner(int lane) {
-    Lent lent = lanes.get(lane);
+  private String ownerOfLane(int lane) {
+    Lent lent = leasesByLane.get(lane);
     return lent == null ? "" : lent.lease.relay();
   }
 
@@ -415,14 +425,14 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   @Override
   public long sumOfIds(LaneLease lease, long last) {
     synchronized (lock) {
-      return rows.headMap(last, true).values().stream()
-          .filter(one -> one.lane() == lease.lane() && !parked.containsKey(one.keyDigest()))
+      return rowsById.headMap(last, true).values().stream()
+          .filter(one -> one.lane() == lease.lane() && !parkedByToken.containsKey(one.keyDigest()))
           .mapToLong(one -> one.row.id())
           .sum();
     }
   }
 
-  private static boolean isOf(Set<SequenceKey> keys, Message message) {
+  private static boolean containsKeyOf(Set<SequenceKey> keys, Message message) {
     return message
         .key()
         .filter(key -> keys.contains(new SequenceKey(message.topic(), key)))
@@ -438,13 +448,13 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
         return read;
       }
       long size = 0;
-      for (Waiting one : rows.tailMap(after, false).values()) {
+      for (Waiting one : rowsById.tailMap(after, false).values()) {
         if (size >= bytes || read.size() >= most) {
           break;
         }
         if (one.lane() == lease.lane()
-            && !parked.containsKey(one.keyDigest())
-            && !isOf(keys, one.row.message())) {
+            && !parkedByToken.containsKey(one.keyDigest())
+            && !containsKeyOf(keys, one.row.message())) {
           read.add(one.row);
           size += one.row.message().body().length;
         }
@@ -458,7 +468,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     synchronized (lock) {
       boolean held = isHeld(lease);
       if (held) {
-        ids.forEach(rows::remove);
+        ids.forEach(rowsById::remove);
       }
       return held;
     }
@@ -472,13 +482,15 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
           (lease, messages) ->
               unchanged.put(
                   lease,
-                  messages.keySet().stream().filter(id -> holds(id, messages.get(id))).toList()));
+                  messages.keySet().stream()
+                      .filter(id -> rowHasMessage(id, messages.get(id)))
+                      .toList()));
       return finishAll(unchanged);
     }
   }
 
-  private boolean holds(long id, @Nullable String messageId) {
-    Waiting waiting = rows.get(id);
+  private boolean rowHasMessage(long id, @Nullable String messageId) {
+    Waiting waiting = rowsById.get(id);
     return waiting != null && waiting.row.message().id().equals(Optional.ofNullable(messageId));
   }
 
@@ -490,7 +502,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
         Message message = row.message();
         String keyDigest = new Waiting(row, 0).keyDigest();
         String id = message.id().orElseThrow();
-        parked.putIfAbsent(
+        parkedByToken.putIfAbsent(
             keyDigest,
             new Parked(
                 keyDigest, message.topic(), message.key().orElse(""), id, reason, Instant.EPOCH));
@@ -502,18 +514,18 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   @Override
   public List<Parked> parked(int most) {
     synchronized (lock) {
-      return parked.values().stream().limit(most).toList();
+      return parkedByToken.values().stream().limit(most).toList();
     }
   }
 
   @Override
   public boolean unpark(String token) {
     synchronized (lock) {
-      if (parked.remove(token) == null) {
+      if (parkedByToken.remove(token) == null) {
         return false;
       }
     }
-    wake();
+    notifyListeners();
     return true;
   }
 
@@ -522,33 +534,35 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     synchronized (lock) {
       List<OutboxRow> first = new ArrayList<>();
       long size = 0;
-      for (Waiting one : rows.values()) {
+      for (Waiting one : rowsById.values()) {
         if (one.keyDigest.equals(token) && first.size() < most && size < bytes) {
           first.add(one.row);
           size += one.row.message().body().length;
         }
       }
-      return parked.containsKey(token) ? first : List.of();
+      return parkedByToken.containsKey(token) ? first : List.of();
     }
   }
 
   @Override
   public boolean correct(String token, Message corrected, String who) {
-    String id = Names.required("message id", corrected.id().orElse(""));
-    return Waiting.keyDigestOf(corrected).equals(token) && replace(token, id, corrected, who);
+    String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
+    return Waiting.keyDigestOf(corrected).equals(token)
+        && replaceParkedMessage(token, id, corrected, who);
   }
 
   @Override
   public boolean drop(String token, String messageId, String who) {
-    return replace(token, messageId, null, who);
+    return replaceParkedMessage(token, messageId, null, who);
   }
 
   /** Replaces a refused message, or deletes it if the replacement is null, and unparks its key. */
-  private boolean replace(String token, String id, @Nullable Message by, String who) {
+  private boolean replaceParkedMessage(
+      String token, String id, @Nullable Message replacement, String who) {
     synchronized (lock) {
-      Parked key = parked.get(token);
+      Parked key = parkedByToken.get(token);
       Optional<Waiting> refused =
-          rows.values().stream()
+          rowsById.values().stream()
               .filter(
                   one ->
                       one.keyDigest.equals(token) && one.row.message().id().equals(Optional.of(id)))
@@ -556,24 +570,26 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       if (key == null || !key.messageId().equals(id) || refused.isEmpty()) {
         return false;
       }
-      rows.compute(
+      rowsById.compute(
           refused.get().row.id(),
           (row, old) ->
-              by == null ? null : new Waiting(new OutboxRow(row, 0, by), refused.get().since));
-      parked.remove(token);
+              replacement == null
+                  ? null
+                  : new Waiting(new OutboxRow(row, 0, replacement), refused.get().appendedAtNanos));
+      parkedByToken.remove(token);
     }
-    String verb = by == null ? "dropped" : "corrected";
+    String verb = replacement == null ? "dropped" : "corrected";
     ChangeLog.record(who, Instant.now(), "%s message %s of outbox %s".formatted(verb, id, name));
-    wake();
+    notifyListeners();
     return true;
   }
 
   @Override
   public Pending pending() {
     synchronized (lock) {
-      long now = nanos();
-      long oldest = unparked().mapToLong(row -> now - row.since).max().orElse(0);
-      return new Pending(rows.size(), Duration.ofNanos(oldest), parked.size());
+      long now = nowNanos();
+      long oldest = unparkedRows().mapToLong(row -> now - row.appendedAtNanos).max().orElse(0);
+      return new Pending(rowsById.size(), Duration.ofNanos(oldest), parkedByToken.size());
     }
   }
 

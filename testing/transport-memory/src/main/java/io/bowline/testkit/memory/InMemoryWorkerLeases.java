@@ -11,15 +11,15 @@ import java.util.Optional;
 
 /** Leases worker ids in memory, for tests in one JVM. Thread-safe. */
 public final class InMemoryWorkerLeases implements WorkerLeases {
-  private final Map<Integer, Row> rows = new HashMap<>();
+  private final Map<Integer, Row> leasesByWorker = new HashMap<>();
 
   /**
    * A leased worker id.
    *
-   * @param freeAt its expiry, in nanoseconds of the steady clock
-   * @param upTo the last time at which it may have been used
+   * @param freeAtNanos its expiry, in nanoseconds of the steady clock
+   * @param usedUpTo the last time at which it may have been used
    */
-  private record Row(String owner, long freeAt, long upTo) {}
+  private record Row(String owner, long freeAtNanos, long usedUpTo) {}
 
   /** Creates an empty store. */
   public InMemoryWorkerLeases() {}
@@ -28,40 +28,42 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
   public synchronized Optional<WorkerLease> take(
       WorkerRange range, String owner, LeaseTerms terms) {
     for (int worker = range.first(); worker <= range.last(); worker++) {
-      Row row = rows.get(worker);
-      if (row == null || (row.freeAt - System.nanoTime() <= 0 && row.upTo < terms.from())) {
-        rows.put(worker, new Row(owner, silentUntil(terms), terms.upTo()));
+      Row row = leasesByWorker.get(worker);
+      if (row == null
+          || (row.freeAtNanos - System.nanoTime() <= 0 && row.usedUpTo < terms.from())) {
+        leasesByWorker.put(worker, new Row(owner, coolDownEndNanos(terms), terms.upTo()));
         return Optional.of(new WorkerLease(worker, owner));
       }
     }
     return Optional.empty();
   }
 
-  private static long silentUntil(LeaseTerms terms) {
+  private static long coolDownEndNanos(LeaseTerms terms) {
     return System.nanoTime() + terms.length().plus(terms.coolDown()).toNanos();
   }
 
-  private boolean isOf(WorkerLease lease) {
-    Row row = rows.get(lease.worker());
+  private boolean isHeld(WorkerLease lease) {
+    Row row = leasesByWorker.get(lease.worker());
     return row != null && row.owner.equals(lease.owner());
   }
 
   @Override
   public synchronized boolean renew(WorkerLease lease, LeaseTerms terms) {
-    if (!isOf(lease)) {
+    if (!isHeld(lease)) {
       return false;
     }
-    rows.computeIfPresent(
+    leasesByWorker.computeIfPresent(
         lease.worker(),
-        (worker, row) -> new Row(row.owner, silentUntil(terms), Math.max(row.upTo, terms.upTo())));
+        (worker, row) ->
+            new Row(row.owner, coolDownEndNanos(terms), Math.max(row.usedUpTo, terms.upTo())));
     return true;
   }
 
   @Override
   public synchronized void giveBack(WorkerLease lease, LeaseTerms terms) {
-    if (isOf(lease)) {
+    if (isHeld(lease)) {
       long freeAt = System.nanoTime() + terms.coolDown().toNanos();
-      rows.put(lease.worker(), new Row("", freeAt, terms.upTo()));
+      leasesByWorker.put(lease.worker(), new Row("", freeAt, terms.upTo()));
     }
   }
 }

@@ -25,102 +25,103 @@ import java.util.function.Predicate;
  */
 final class Intake {
   /** The maximum number of waiting sends; further ones fail as NOT_STORED. */
-  private static final int CAPACITY = 20_000;
+  private static final int MAX_QUEUED_SENDS = 20_000;
 
-  private static final ScheduledThreadPoolExecutor TIMEOUTS = timeouts();
+  private static final ScheduledThreadPoolExecutor TIMEOUT_SCHEDULER = newTimeoutScheduler();
 
   private final InMemoryBroker broker;
-  private final ThreadPoolExecutor thread;
-  private long generation;
-  private OptionalInt messageLimit = OptionalInt.empty();
-  private int failing;
-  private Verdict failure = Verdict.UNKNOWN;
-  private int cutting;
-  private Predicate<Outgoing> offline = message -> false;
+  private final ThreadPoolExecutor executor;
+  private long connectionGeneration;
+  private OptionalInt maxMessageBytes = OptionalInt.empty();
+  private int sendsToFail;
+  private Verdict injectedVerdict = Verdict.UNKNOWN;
+  private int sendsToCutAfterStoring;
+  private Predicate<Outgoing> offlineFilter = message -> false;
 
   Intake(InMemoryBroker broker) {
     this.broker = broker;
-    this.thread =
+    this.executor =
         new ThreadPoolExecutor(
             1,
             1,
             1,
             TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(CAPACITY),
-            work -> daemon(work, "bowline-memory-broker"));
-    thread.allowCoreThreadTimeOut(true);
+            new ArrayBlockingQueue<>(MAX_QUEUED_SENDS),
+            work -> newDaemonThread(work, "bowline-memory-broker"));
+    executor.allowCoreThreadTimeOut(true);
   }
 
   /**
    * Ends the sends in flight as UNKNOWN. The caller of this and the next four methods holds the
    * broker's lock.
    */
-  void cut() {
-    generation++;
+  void cutConnections() {
+    connectionGeneration++;
   }
 
   void failNext(int sends, Verdict verdict) {
-    failing = sends;
-    failure = verdict;
+    sendsToFail = sends;
+    injectedVerdict = verdict;
   }
 
   void failMatching(Predicate<Outgoing> which) {
-    offline = which;
+    offlineFilter = which;
   }
 
   void cutAfterStoring(int sends) {
-    cutting = sends;
+    sendsToCutAfterStoring = sends;
   }
 
   void limitMessages(int bytes) {
-    messageLimit = OptionalInt.of(bytes);
+    maxMessageBytes = OptionalInt.of(bytes);
   }
 
   CompletableFuture<Receipt> send(MemoryTransport from, Outgoing message, Duration timeout) {
-    long sentTo = broker.locked(() -> generation);
+    long sentTo = broker.withLock(() -> connectionGeneration);
     Sending sending = new Sending(message, from, sentTo, new CompletableFuture<>());
     Future<?> timer =
-        TIMEOUTS.schedule(
+        TIMEOUT_SCHEDULER.schedule(
             () -> sending.fail(Verdict.UNKNOWN, "no confirm within " + timeout),
             timeout.toNanos(),
             TimeUnit.NANOSECONDS);
     try {
-      thread.execute(() -> answer(sending, timer));
+      executor.execute(() -> processSend(sending, timer));
     } catch (RejectedExecutionException full) {
-      sending.fail(Verdict.NOT_STORED, CAPACITY + " sends are waiting already; send slower");
+      sending.fail(
+          Verdict.NOT_STORED, MAX_QUEUED_SENDS + " sends are waiting already; send slower");
     }
-    return sending.answer();
+    return sending.result();
   }
 
-  private void answer(Sending sending, Future<?> timer) {
-    Runnable answer = broker.locked(() -> decide(sending));
+  private void processSend(Sending sending, Future<?> timer) {
+    Runnable answer = broker.withLock(() -> storeUnlessFaulted(sending));
     timer.cancel(false);
     answer.run();
   }
 
   /** Stores a message or not, under the broker's lock; the result is delivered outside it. */
-  private Runnable decide(Sending sending) {
+  private Runnable storeUnlessFaulted(Sending sending) {
     awaitResume(sending);
-    if (sending.generation() != generation || sending.from().isCrashed()) {
+    if (sending.connectionGeneration() != connectionGeneration || sending.sender().isCrashed()) {
       return () -> sending.fail(Verdict.UNKNOWN, "the connection was cut");
     }
     if (broker.isKilled()) {
       return () -> sending.fail(Verdict.NOT_STORED, "not connected; is the broker running?");
     }
-    if (failing > 0) {
-      failing--;
-      Verdict verdict = failure;
+    if (sendsToFail > 0) {
+      sendsToFail--;
+      Verdict verdict = injectedVerdict;
       return () -> sending.fail(verdict, "failed on purpose, not stored");
     }
-    if (offline.test(sending.message())) {
+    if (offlineFilter.test(sending.message())) {
       return () -> sending.fail(Verdict.NOT_STORED, "offline on purpose");
     }
-    return store(sending);
+    return validateAndStore(sending);
   }
 
-  private Runnable store(Sending sending) {
+  private Runnable validateAndStore(Sending sending) {
     Outgoing message = sending.message();
-    Topic topic = broker.find(message.topic());
+    Topic topic = broker.findTopic(message.topic());
     if (topic == null) {
       return () ->
           sending.fail(
@@ -130,17 +131,17 @@ final class Intake {
     if (message.lane() < 0 || message.lane() >= topic.lanes.size()) {
       return () -> sending.fail(Verdict.REFUSED, "it has " + topic.lanes.size() + " lanes");
     }
-    Set<BrokerLimits> brokers = sending.from().limits();
+    Set<BrokerLimits> brokers = sending.sender().limits();
     if (brokers.isEmpty()) {
-      sending.from().warnings().check(message);
+      sending.sender().limitWarnings().checkMessage(message);
     }
     for (BrokerLimits real : brokers) {
-      Optional<String> refusal = real.refusal(message);
+      Optional<String> refusal = real.findRefusalReason(message);
       if (refusal.isPresent()) {
         return () -> sending.refuseMessage(refusal.get());
       }
     }
-    if (sending.from().keepsNoHistory()
+    if (sending.sender().keepsNoHistory()
         && topic.groups.isEmpty()
         && !message.headers().containsKey(DeadLetterHeaders.TOPIC)) {
       return () ->
@@ -149,8 +150,9 @@ final class Intake {
               "RabbitMQ would not store it before the topic has a group; name one in ensure");
     }
     int limit =
-        messageLimit.orElse(brokers.isEmpty() ? InMemoryBroker.MESSAGE_LIMIT : Integer.MAX_VALUE);
-    if (sending.bytes() > limit) {
+        maxMessageBytes.orElse(
+            brokers.isEmpty() ? InMemoryBroker.MESSAGE_LIMIT : Integer.MAX_VALUE);
+    if (sending.sizeBytes() > limit) {
       return () -> sending.refuseMessage("larger than " + limit + " bytes");
     }
     OptionalLong offset = topic.store(message);
@@ -158,16 +160,18 @@ final class Intake {
       String reason = InMemoryBroker.LANE_CAPACITY + " messages of this lane are unaccepted";
       return () -> sending.fail(Verdict.NOT_STORED, reason);
     }
-    broker.change(() -> {});
-    if (cutting > 0) {
-      cutting--;
+    broker.changeAndSignal(() -> {});
+    if (sendsToCutAfterStoring > 0) {
+      sendsToCutAfterStoring--;
       return () -> sending.fail(Verdict.UNKNOWN, "the connection was cut on purpose, stored");
     }
     return () -> sending.confirm(offset.getAsLong());
   }
 
   private void awaitResume(Sending sending) {
-    while (!broker.reachable() && !broker.isKilled() && sending.generation() == generation) {
+    while (!broker.isReachable()
+        && !broker.isKilled()
+        && sending.connectionGeneration() == connectionGeneration) {
       try {
         broker.awaitChange(TimeUnit.SECONDS.toNanos(1));
       } catch (InterruptedException notOurs) {
@@ -176,14 +180,15 @@ final class Intake {
     }
   }
 
-  private static ScheduledThreadPoolExecutor timeouts() {
+  private static ScheduledThreadPoolExecutor newTimeoutScheduler() {
     ScheduledThreadPoolExecutor timeouts =
-        new ScheduledThreadPoolExecutor(1, work -> daemon(work, "bowline-memory-timeouts"));
+        new ScheduledThreadPoolExecutor(
+            1, work -> newDaemonThread(work, "bowline-memory-timeouts"));
     timeouts.setRemoveOnCancelPolicy(true);
     return timeouts;
   }
 
-  private static Thread daemon(Runnable work, String name) {
+  private static Thread newDaemonThread(Runnable work, String name) {
     Thread thread = new Thread(work, name);
     thread.setDaemon(true);
     return thread;

@@ -12,20 +12,20 @@ import java.util.function.Predicate;
 /** The messages of one lane, oldest first, also for groups that are created later. Bounded. */
 final class LaneLog {
   private final TreeMap<Long, StoredMessage> messages = new TreeMap<>();
-  private long next;
+  private long nextOffset;
 
   StoredMessage append(Outgoing message) {
-    StoredMessage stored = StoredMessage.copyOf(next++, message);
+    StoredMessage stored = StoredMessage.copyOf(nextOffset++, message);
     messages.put(stored.offset(), stored);
     return stored;
   }
 
   /** Makes room for another message; returns false if a group still needs the oldest. */
-  boolean makeRoom(int capacity, LongPredicate wanted) {
+  boolean makeRoom(int capacity, LongPredicate isStillNeeded) {
     if (messages.size() < capacity) {
       return true;
     }
-    if (wanted.test(messages.firstKey())) {
+    if (isStillNeeded.test(messages.firstKey())) {
       return false;
     }
     messages.pollFirstEntry();
@@ -33,7 +33,7 @@ final class LaneLog {
   }
 
   /** Deletes matching messages, and returns their offsets. */
-  List<Long> remove(Predicate<Outgoing> which) {
+  List<Long> removeMatching(Predicate<Outgoing> which) {
     List<Long> removed = new ArrayList<>();
     messages
         .values()

@@ -16,24 +16,26 @@ final class LimitWarnings {
   private static final Logger log = LoggerFactory.getLogger(InMemoryBroker.class);
   private static final BrokerLimits[] BROKERS = BrokerLimits.values();
 
-  private final Set<String> logged = ConcurrentHashMap.newKeySet();
+  private final Set<String> loggedRules = ConcurrentHashMap.newKeySet();
 
   void checkNames(String topic, String group) {
     for (BrokerLimits real : BROKERS) {
-      warn(real, BrokerLimits.names(topic, group), real.ruleForNames(topic, group));
+      warnOncePerRule(
+          real, BrokerLimits.describeNames(topic, group), real.ruleBrokenByNames(topic, group));
     }
   }
 
-  void check(Outgoing message) {
-    if (!BrokerLimits.isFarWithinAll(message)) {
+  void checkMessage(Outgoing message) {
+    if (!BrokerLimits.isClearlyWithinAllLimits(message)) {
       for (BrokerLimits real : BROKERS) {
-        warn(real, "a message to topic '" + message.topic() + "'", real.ruleFor(message));
+        warnOncePerRule(
+            real, "a message to topic '" + message.topic() + "'", real.ruleBrokenBy(message));
       }
     }
   }
 
-  private void warn(BrokerLimits real, String what, @Nullable String rule) {
-    if (rule != null && logged.add(rule)) {
+  private void warnOncePerRule(BrokerLimits real, String what, @Nullable String rule) {
+    if (rule != null && loggedRules.add(rule)) {
       log.warn(
           "{} would refuse {}: {}. To apply only the limits of your broker, add limits=kafka,"
               + " rabbitmq or rocketmq to the address",

@@ -6,21 +6,21 @@ final class Membership {
   final Group group;
   final MemoryTransport transport;
   private final long leaseNanos;
-  private long leaseUntil;
-  boolean gone;
+  private long leaseEndNanos;
+  boolean removed;
 
   Membership(Group group, MemoryTransport transport, long leaseNanos) {
     this.group = group;
     this.transport = transport;
     this.leaseNanos = leaseNanos;
-    renew();
+    renewLease();
   }
 
-  void renew() {
-    leaseUntil = System.nanoTime() + leaseNanos;
+  void renewLease() {
+    leaseEndNanos = System.nanoTime() + leaseNanos;
   }
 
-  boolean expired() {
-    return leaseUntil - System.nanoTime() < 0;
+  boolean isExpired() {
+    return leaseEndNanos - System.nanoTime() < 0;
   }
 }

@@ -15,36 +15,36 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages that a group had not accepted at one moment. Confined to one thread. */
 final class MemoryCursor implements BacklogCursor {
-  private final List<StoredMessage> retained = new ArrayList<>();
-  private final Set<Place> accepted = new HashSet<>();
+  private final List<StoredMessage> retainedMessages = new ArrayList<>();
+  private final Set<Place> acceptedPositions = new HashSet<>();
   private List<StoredMessage> messages;
-  private int next;
+  private int nextIndex;
 
   private record Place(int lane, long offset) {}
 
   /** Takes a snapshot of a group's messages. The caller holds the broker's lock. */
   MemoryCursor(List<LaneLog> logs, Group group) {
-    messages = group.lanes.stream().flatMap(GroupLane::messages).toList();
+    messages = group.lanes.stream().flatMap(GroupLane::unacceptedMessages).toList();
     for (GroupLane lane : group.lanes) {
-      logs.get(lane.number).forEach(stored -> note(stored, lane));
+      logs.get(lane.number).forEach(stored -> addToSnapshot(stored, lane));
     }
   }
 
-  private void note(StoredMessage stored, GroupLane lane) {
-    retained.add(stored);
-    if (!lane.holds(stored.offset())) {
-      accepted.add(new Place(lane.number, stored.offset()));
+  private void addToSnapshot(StoredMessage stored, GroupLane lane) {
+    retainedMessages.add(stored);
+    if (!lane.isUnaccepted(stored.offset())) {
+      acceptedPositions.add(new Place(lane.number, stored.offset()));
     }
   }
 
   @Override
   public Predicate<Origin> unacknowledged() {
-    return at -> !accepted.contains(new Place(at.lane(), Long.parseLong(at.position())));
+    return at -> !acceptedPositions.contains(new Place(at.lane(), Long.parseLong(at.position())));
   }
 
   @Override
   public void rewind(@Nullable String key) {
-    messages = retained;
+    messages = retainedMessages;
   }
 
   @Override
@@ -54,12 +54,12 @@ final class MemoryCursor implements BacklogCursor {
 
   @Override
   public List<Delivery> next(Duration wait) {
-    return isAtEnd() ? List.of() : List.of(new MemoryDelivery(messages.get(next++), 1, null));
+    return isAtEnd() ? List.of() : List.of(new MemoryDelivery(messages.get(nextIndex++), 1, null));
   }
 
   @Override
   public boolean isAtEnd() {
-    return next == messages.size();
+    return nextIndex == messages.size();
   }
 
   @Override

@@ -96,7 +96,7 @@ final class MemoryDelivery implements Delivery {
 
   @Override
   public OptionalLong logTimestamp() {
-    return OptionalLong.of(stored.timestamp());
+    return OptionalLong.of(stored.storedAtMillis());
   }
 
   @Override

@@ -38,10 +38,10 @@ final class MemoryGrowth implements Growable {
 
   @Override
   public Optional<Growth> growth(String topic) {
-    return broker.answered(
+    return broker.runWhenReachable(
         transport.connectTimeout(),
         "Asking for the growth of " + topic,
-        () -> Optional.ofNullable(broker.existing(topic).growth));
+        () -> Optional.ofNullable(broker.requireTopic(topic).growth));
   }
 
   @Override
@@ -51,13 +51,13 @@ final class MemoryGrowth implements Growable {
 
   @Override
   public void advance(String topic, Growth next) {
-    broker.answered(
+    broker.runWhenReachable(
         transport.connectTimeout(),
         "Growing " + topic,
         () -> {
-          Topic found = broker.existing(topic);
+          Topic found = broker.requireTopic(topic);
           found.growth = next;
-          broker.change(() -> found.extend(next.to()));
+          broker.changeAndSignal(() -> found.growToLanes(next.to()));
           return next;
         });
   }

@@ -29,13 +29,13 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   private final InMemoryBroker broker;
   private final Group group;
   private final LaneListener listener;
-  private final List<MemoryDelivery> settlements = new ArrayList<>();
-  private final Set<Integer> assigned = new TreeSet<>();
+  private final List<MemoryDelivery> unsentSettlements = new ArrayList<>();
+  private final Set<Integer> assignedLanes = new TreeSet<>();
   private Membership member;
   private boolean closed;
 
   /** The lane at which the next poll begins. */
-  private int turn;
+  private int nextLane;
 
   /** Joins the group. The caller holds the broker's lock. */
   MemorySubscription(MemoryTransport transport, Group group, LaneListener listener) {
@@ -56,8 +56,8 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     long deadline = System.nanoTime() + timeout.toNanos();
     do {
       refuseIfEnded();
-      flush();
-      reportLanes();
+      flushSettlements();
+      rebalanceLanes();
       List<MemoryDelivery> taken = takeOrWait(max, room, deadline);
       if (!taken.isEmpty()) {
         return List.copyOf(taken);
@@ -77,14 +77,14 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   }
 
   private List<MemoryDelivery> takeOrWait(int max, IntUnaryOperator room, long deadline) {
-    if (broker.locked(broker::reachable)) {
-      transport.consuming().answered(this);
+    if (broker.withLock(broker::isReachable)) {
+      transport.consumingConnection().answered(this);
     } else {
-      transport.consuming().unanswered(this, "the broker does not answer");
+      transport.consumingConnection().unanswered(this, "the broker does not answer");
     }
-    return broker.locked(
+    return broker.withLock(
         () -> {
-          List<MemoryDelivery> taken = broker.reachable() ? take(max, room) : List.of();
+          List<MemoryDelivery> taken = broker.isReachable() ? takeRoundRobin(max, room) : List.of();
           long left = deadline - System.nanoTime();
           if (taken.isEmpty() && left > 0) {
             awaitChange(Math.min(left, CHECK_INTERVAL_NANOS));
@@ -94,23 +94,23 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   }
 
   /** Takes one message of each lane in turn, until none has both a message and room. */
-  private List<MemoryDelivery> take(int max, IntUnaryOperator room) {
-    member.renew();
+  private List<MemoryDelivery> takeRoundRobin(int max, IntUnaryOperator room) {
+    member.renewLease();
     int[] left = new int[group.lanes.size()];
     int open = 0;
-    for (int lane : assigned) {
+    for (int lane : assignedLanes) {
       left[lane] = group.lanes.get(lane).owner == member ? room.applyAsInt(lane) : 0;
       open += left[lane] > 0 ? 1 : 0;
     }
     List<MemoryDelivery> taken = new ArrayList<>();
-    for (int lane = turn; open > 0 && taken.size() < max; lane = (lane + 1) % left.length) {
+    for (int lane = nextLane; open > 0 && taken.size() < max; lane = (lane + 1) % left.length) {
       if (left[lane] > 0) {
-        MemoryDelivery next = group.lanes.get(lane).take(member, group::isOpen);
+        MemoryDelivery next = group.lanes.get(lane).deliverNext(member, group::isFenceOpen);
         left[lane] = next == null ? 0 : left[lane] - 1;
         open -= left[lane] == 0 ? 1 : 0;
         if (next != null) {
           taken.add(next);
-          turn = (lane + 1) % left.length;
+          nextLane = (lane + 1) % left.length;
         }
       }
     }
@@ -126,49 +126,51 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   }
 
   /** Reports lost lanes, hands over lanes that belong to others, and takes new ones. */
-  private void reportLanes() {
-    if (broker.locked(this::dropExpired)) {
-      reportLost();
+  private void rebalanceLanes() {
+    if (broker.withLock(this::expireMembersAndRejoin)) {
+      reportLostLanes();
     }
-    Set<Integer> leaving = broker.locked(() -> reachable() ? group.toGiveUp(member) : Set.of());
+    Set<Integer> leaving =
+        broker.withLock(() -> isConnectedMember() ? group.lanesToRevoke(member) : Set.of());
     if (!leaving.isEmpty()) {
       listener.revoking(leaving);
-      flush();
-      assigned.removeAll(leaving);
-      broker.change(() -> group.giveUp(member, leaving));
+      flushSettlements();
+      assignedLanes.removeAll(leaving);
+      broker.changeAndSignal(() -> group.revokeLanes(member, leaving));
     }
-    Set<Integer> fresh = broker.locked(() -> reachable() ? group.lanesOf(member) : new TreeSet<>());
-    fresh.removeAll(assigned);
+    Set<Integer> fresh =
+        broker.withLock(() -> isConnectedMember() ? group.lanesOf(member) : new TreeSet<>());
+    fresh.removeAll(assignedLanes);
     if (!fresh.isEmpty()) {
-      assigned.addAll(fresh);
+      assignedLanes.addAll(fresh);
       listener.assigned(fresh);
     }
   }
 
-  private boolean reachable() {
-    return broker.reachable() && !member.gone;
+  private boolean isConnectedMember() {
+    return broker.isReachable() && !member.removed;
   }
 
   /**
    * Removes the group's expired members. If this member was removed, it joins again, and true is
    * returned.
    */
-  private boolean dropExpired() {
-    if (!broker.reachable()) {
+  private boolean expireMembersAndRejoin() {
+    if (!broker.isReachable()) {
       return false;
     }
-    broker.change(() -> group.drop(Membership::expired));
-    if (!member.gone) {
+    broker.changeAndSignal(() -> group.removeMembers(Membership::isExpired));
+    if (!member.removed) {
       return false;
     }
-    settlements.clear();
+    unsentSettlements.clear();
     member = transport.join(group);
     return true;
   }
 
-  private void reportLost() {
-    Set<Integer> lost = Set.copyOf(assigned);
-    assigned.clear();
+  private void reportLostLanes() {
+    Set<Integer> lost = Set.copyOf(assignedLanes);
+    assignedLanes.clear();
     if (!lost.isEmpty()) {
       listener.lost(lost);
     }
@@ -179,67 +181,67 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     if (!isUnsettled(delivery)) {
       return false;
     }
-    MemoryDelivery ours = ours(delivery);
+    MemoryDelivery ours = asMemoryDelivery(delivery);
     ours.settled = true;
-    settlements.add(ours);
+    unsentSettlements.add(ours);
     return true;
   }
 
   /** Whether this member could still accept a delivery. */
   boolean isUnsettled(Delivery delivery) {
-    MemoryDelivery ours = ours(delivery);
+    MemoryDelivery ours = asMemoryDelivery(delivery);
     return !closed
         && !ours.settled
         && ours.member() == member
-        && broker.locked(() -> stillOurs(ours));
+        && broker.withLock(() -> isStillHeld(ours));
   }
 
-  private static MemoryDelivery ours(Delivery delivery) {
+  private static MemoryDelivery asMemoryDelivery(Delivery delivery) {
     if (delivery instanceof MemoryDelivery ours) {
       return ours;
     }
     throw new IllegalArgumentException("Not a delivery of this subscription: " + delivery);
   }
 
-  private boolean stillOurs(MemoryDelivery delivery) {
-    group.drop(Membership::expired);
-    return !member.gone && group.lanes.get(delivery.lane()).owns(delivery);
+  private boolean isStillHeld(MemoryDelivery delivery) {
+    group.removeMembers(Membership::isExpired);
+    return !member.removed && group.lanes.get(delivery.lane()).isStillHeld(delivery);
   }
 
   /** Sends the settlements if the broker answers. */
-  private void flush() {
-    if (settlements.isEmpty()) {
+  private void flushSettlements() {
+    if (unsentSettlements.isEmpty()) {
       return;
     }
-    broker.change(
+    broker.changeAndSignal(
         () -> {
-          if (broker.reachable()) {
-            settlements.forEach(this::apply);
-            settlements.clear();
+          if (broker.isReachable()) {
+            unsentSettlements.forEach(this::applySettlement);
+            unsentSettlements.clear();
           }
         });
   }
 
-  private void apply(MemoryDelivery accepted) {
+  private void applySettlement(MemoryDelivery accepted) {
     GroupLane lane = group.lanes.get(accepted.lane());
-    if (lane.owns(accepted)) {
-      lane.forget(accepted.offset());
+    if (lane.isStillHeld(accepted)) {
+      lane.removeMessage(accepted.offset());
     }
   }
 
   @Override
   public int laneCount() {
-    return broker.locked(group.lanes::size);
+    return broker.withLock(group.lanes::size);
   }
 
   @Override
   public Map<Integer, Integer> fencedLanes() {
-    return broker.locked(
+    return broker.withLock(
         () -> {
           Map<Integer, Integer> parents = new TreeMap<>();
-          for (int lane : assigned) {
+          for (int lane : assignedLanes) {
             Optional<Fence> next = group.lanes.get(lane).nextFence();
-            next.filter(fence -> !group.isOpen(fence))
+            next.filter(fence -> !group.isFenceOpen(fence))
                 .ifPresent(closed -> parents.put(lane, closed.parent()));
           }
           return parents;
@@ -248,7 +250,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
 
   @Override
   public Optional<String> readFailure() {
-    return broker.locked(broker::reachable)
+    return broker.withLock(broker::isReachable)
         ? Optional.empty()
         : Optional.of(broker + " does not answer for any lane; resume or start it");
   }
@@ -269,21 +271,21 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     if (closed) {
       return;
     }
-    boolean dropped = broker.locked(() -> member.gone);
+    boolean dropped = broker.withLock(() -> member.removed);
     if (dropped) {
-      reportLost();
-    } else if (!assigned.isEmpty()) {
-      listener.revoking(Set.copyOf(assigned));
+      reportLostLanes();
+    } else if (!assignedLanes.isEmpty()) {
+      listener.revoking(Set.copyOf(assignedLanes));
     }
-    broker.change(
+    broker.changeAndSignal(
         () -> {
           if (broker.awaitReachable(transport.connectTimeout())) {
-            settlements.forEach(this::apply);
+            unsentSettlements.forEach(this::applySettlement);
           }
-          group.drop(other -> other == member);
+          group.removeMembers(other -> other == member);
         });
-    settlements.clear();
-    transport.consuming().answered(this);
+    unsentSettlements.clear();
+    transport.consumingConnection().answered(this);
     closed = true;
   }
 }

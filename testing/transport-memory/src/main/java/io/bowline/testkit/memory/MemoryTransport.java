@@ -42,60 +42,66 @@ import java.util.function.Supplier;
 
 /** A client of an {@link InMemoryBroker}. */
 final class MemoryTransport implements Transport, GroupStarting {
-  private static final String LEASE = "lease.ms";
-  private static final String LIMITS = "limits";
+  private static final String LEASE_PROPERTY = "lease.ms";
+  private static final String LIMITS_PROPERTY = "limits";
   private static final Duration DEFAULT_LEASE = Duration.ofSeconds(10);
 
   private final InMemoryBroker broker;
   private final TransportConfig config;
-  private final Duration lease;
+  private final Duration memberLease;
   private final Set<BrokerLimits> limits;
-  private final LimitWarnings warnings = new LimitWarnings();
-  private final EnsuredGroups ensured = new EnsuredGroups();
-  private final Map<Long, CompletableFuture<Receipt>> inFlight = new ConcurrentHashMap<>();
-  private final AtomicLong sends = new AtomicLong();
-  private final ConsumingConnection consuming;
+  private final LimitWarnings limitWarnings = new LimitWarnings();
+  private final EnsuredGroups ensuredGroups = new EnsuredGroups();
+  private final Map<Long, CompletableFuture<Receipt>> sendsInFlight = new ConcurrentHashMap<>();
+  private final AtomicLong sendCounter = new AtomicLong();
+  private final ConsumingConnection consumingConnection;
   private final Optional<Growable> growth;
   private volatile boolean closed;
   private volatile boolean crashed;
 
-  private MemoryTransport(InMemoryBroker broker, TransportConfig config, Duration lease) {
+  private MemoryTransport(InMemoryBroker broker, TransportConfig config, Duration memberLease) {
     this.broker = broker;
     this.config = config;
-    this.lease = lease;
-    String brokers = config.properties().get(LIMITS);
+    this.memberLease = memberLease;
+    String brokers = config.properties().get(LIMITS_PROPERTY);
     this.limits = brokers == null ? Set.of() : BrokerLimits.parse(brokers);
-    this.consuming = new ConsumingConnection(config.events());
+    this.consumingConnection = new ConsumingConnection(config.events());
     this.growth = Optional.of(new MemoryGrowth(this, broker));
   }
 
   static MemoryTransport open(InMemoryBroker broker, TransportConfig config) {
-    Duration lease = lease(config);
-    return broker.answered(
+    Duration lease = checkPropertiesAndParseLease(config);
+    return broker.runWhenReachable(
         config.connectTimeout(),
         "Connecting to " + broker.address(),
         () -> new MemoryTransport(broker, config, lease));
   }
 
-  private static Duration lease(TransportConfig config) {
+  private static Duration checkPropertiesAndParseLease(TransportConfig config) {
     for (String name : config.properties().keySet()) {
-      if (!name.equals(LEASE) && !name.equals(LIMITS)) {
+      if (!name.equals(LEASE_PROPERTY) && !name.equals(LIMITS_PROPERTY)) {
         throw new TransportException(
             Verdict.REFUSED,
-            "Property " + name + ": the in-memory broker knows only " + LEASE + " and " + LIMITS);
+            "Property "
+                + name
+                + ": the in-memory broker knows only "
+                + LEASE_PROPERTY
+                + " and "
+                + LIMITS_PROPERTY);
       }
     }
-    String millis = config.properties().getOrDefault(LEASE, "" + DEFAULT_LEASE.toMillis());
+    String millis = config.properties().getOrDefault(LEASE_PROPERTY, "" + DEFAULT_LEASE.toMillis());
     try {
       return Duration.ofMillis(Long.parseLong(millis));
     } catch (NumberFormatException e) {
-      throw new TransportException(Verdict.REFUSED, LEASE + " must be a number of ms", e);
+      throw new TransportException(Verdict.REFUSED, LEASE_PROPERTY + " must be a number of ms", e);
     }
   }
 
   @Override
   public int lanes(String topic) {
-    return answered("Asking for the lanes of " + topic, () -> broker.existing(topic).lanes.size());
+    return runWhenReachable(
+        "Asking for the lanes of " + topic, () -> broker.requireTopic(topic).lanes.size());
   }
 
   @Override
@@ -107,25 +113,26 @@ final class MemoryTransport implements Transport, GroupStarting {
     }
     CompletableFuture<Receipt> answer =
         broker.intake().send(this, message, config.confirmTimeout());
-    long number = sends.incrementAndGet();
-    inFlight.put(number, answer);
+    long number = sendCounter.incrementAndGet();
+    sendsInFlight.put(number, answer);
     CompletableFuture<Receipt> unused =
-        answer.whenComplete((receipt, failure) -> inFlight.remove(number));
+        answer.whenComplete((receipt, failure) -> sendsInFlight.remove(number));
     return answer;
   }
 
   @Override
   public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
     MemorySubscription subscription =
-        answered(
+        runWhenReachable(
             "Subscribing to " + spec.topic(),
-            () -> new MemorySubscription(this, group(spec.topic(), spec.group()), lanes));
+            () ->
+                new MemorySubscription(this, getOrCreateGroup(spec.topic(), spec.group()), lanes));
     return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
   @Override
   public boolean isPlacedByEnsure(SubscriptionSpec spec) {
-    return ensured.contains(spec);
+    return ensuredGroups.contains(spec);
   }
 
   @Override
@@ -137,9 +144,9 @@ final class MemoryTransport implements Transport, GroupStarting {
           "RabbitMQ would refuse to start group %s at a time, since it keeps no history. Use fromNewest()"
               .formatted(spec.group()));
     }
-    return answered(
+    return runWhenReachable(
         "Starting group " + spec.group(),
-        () -> broker.existing(spec.topic()).start(spec.group(), time));
+        () -> broker.requireTopic(spec.topic()).createGroupAt(spec.group(), time));
   }
 
   @Override
@@ -160,7 +167,7 @@ final class MemoryTransport implements Transport, GroupStarting {
 
     @Override
     public Provisioning provide(TopicSpec spec, Mode mode) {
-      return answered("Ensuring " + spec.topic(), () -> provided(spec, mode));
+      return runWhenReachable("Ensuring " + spec.topic(), () -> provisionTopic(spec, mode));
     }
 
     @Override
@@ -168,46 +175,46 @@ final class MemoryTransport implements Transport, GroupStarting {
 
     @Override
     public List<String> topics() {
-      return answered("Listing the topics", broker::topics);
+      return runWhenReachable("Listing the topics", broker::topicNames);
     }
 
     @Override
     public Backlog backlog(String topic, String group) {
       String what = "Counting the backlog of " + topic + " for group " + group;
-      return answered(what, () -> left(topic, group));
+      return runWhenReachable(what, () -> measureBacklog(topic, group));
     }
 
     @Override
     public Fact<Boolean> hasMembers(String topic, String group) {
-      return answered(
+      return runWhenReachable(
           "Looking up the members of group " + group,
           () -> {
-            Group found = broker.existing(topic).groups.get(group);
+            Group found = broker.requireTopic(topic).groups.get(group);
             return Fact.of(found != null && found.hasMembers());
           });
     }
 
     @Override
     public List<String> groups(String topic) {
-      return answered(
+      return runWhenReachable(
           "Listing the groups of " + topic,
-          () -> broker.existing(topic).groups.keySet().stream().sorted().toList());
+          () -> broker.requireTopic(topic).groups.keySet().stream().sorted().toList());
     }
 
     @Override
     public Optional<BacklogCursor> browse(String topic, String group) {
-      return answered(
+      return runWhenReachable(
           "Reading the backlog of " + topic + " for group " + group,
           () -> {
-            Topic found = broker.existing(topic);
+            Topic found = broker.requireTopic(topic);
             return Optional.ofNullable(found.groups.get(group))
                 .map(one -> new MemoryCursor(found.lanes, one));
           });
     }
   }
 
-  private Backlog left(String topic, String group) {
-    Group found = broker.existing(topic).groups.get(group);
+  private Backlog measureBacklog(String topic, String group) {
+    Group found = broker.requireTopic(topic).groups.get(group);
     if (found == null) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -217,11 +224,11 @@ final class MemoryTransport implements Transport, GroupStarting {
     return found.backlog(topic, group);
   }
 
-  private Provisioning provided(TopicSpec spec, Mode mode) {
+  private Provisioning provisionTopic(TopicSpec spec, Mode mode) {
     checkNames(spec.topic(), "");
     spec.groups().forEach(group -> checkNames(spec.topic(), group));
     List<Part> parts = new ArrayList<>();
-    Topic found = broker.find(spec.topic());
+    Topic found = broker.findTopic(spec.topic());
     String wanted = Plural.of(spec.lanes(), "lane");
     int lanes = found == null ? spec.lanes() : found.lanes.size();
     parts.add(
@@ -235,18 +242,18 @@ final class MemoryTransport implements Transport, GroupStarting {
         parts.add(there ? Part.compared(what, "kept", "kept") : Part.absent(mode, what, "kept"));
       }
       if (mode == Mode.MAKE) {
-        make(spec);
+        createTopicAndGroups(spec);
       }
     }
     return new Provisioning(spec.topic(), lanes, parts);
   }
 
-  private void make(TopicSpec spec) {
-    if (broker.find(spec.topic()) == null) {
-      broker.create(spec.topic(), spec.lanes());
+  private void createTopicAndGroups(TopicSpec spec) {
+    if (broker.findTopic(spec.topic()) == null) {
+      broker.createTopic(spec.topic(), spec.lanes());
     }
-    spec.groups().forEach(group -> group(spec.topic(), group));
-    ensured.add(spec);
+    spec.groups().forEach(group -> getOrCreateGroup(spec.topic(), group));
+    ensuredGroups.add(spec);
   }
 
   @Override
@@ -256,7 +263,7 @@ final class MemoryTransport implements Transport, GroupStarting {
     }
     closed = true;
     CompletableFuture<Void> answers =
-        CompletableFuture.allOf(inFlight.values().toArray(CompletableFuture[]::new));
+        CompletableFuture.allOf(sendsInFlight.values().toArray(CompletableFuture[]::new));
     try {
       answers.get(config.confirmTimeout().toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
@@ -284,26 +291,26 @@ final class MemoryTransport implements Transport, GroupStarting {
   private void checkNames(String topic, String group) {
     limits.forEach(real -> real.checkNames(topic, group));
     if (limits.isEmpty()) {
-      warnings.checkNames(topic, group);
+      limitWarnings.checkNames(topic, group);
     }
   }
 
-  LimitWarnings warnings() {
-    return warnings;
+  LimitWarnings limitWarnings() {
+    return limitWarnings;
   }
 
   /** Returns a group, creating it if necessary. The caller holds the broker's lock. */
-  private Group group(String topic, String name) {
+  private Group getOrCreateGroup(String topic, String name) {
     checkNames(topic, name);
-    Topic found = broker.existing(topic);
+    Topic found = broker.requireTopic(topic);
     // On RabbitMQ, the group of a replay is created before the first dead letter.
-    if (keepsNoHistory() && !ReplayGroups.isOne(name)) {
-      found.start(name, Optional.empty());
+    if (keepsNoHistory() && !ReplayGroups.isReplayGroup(name)) {
+      found.createGroupAt(name, Optional.empty());
     }
-    return found.group(name);
+    return found.getOrCreateGroup(name);
   }
 
-  boolean isOf(InMemoryBroker other) {
+  boolean isClientOf(InMemoryBroker other) {
     return broker == other;
   }
 
@@ -325,21 +332,21 @@ final class MemoryTransport implements Transport, GroupStarting {
     return config.connectTimeout();
   }
 
-  ConsumingConnection consuming() {
-    return consuming;
+  ConsumingConnection consumingConnection() {
+    return consumingConnection;
   }
 
   Membership join(Group group) {
-    Membership member = new Membership(group, this, lease.toNanos());
+    Membership member = new Membership(group, this, memberLease.toNanos());
     group.join(member);
     return member;
   }
 
   private void dropMembers() {
-    broker.change(() -> broker.drop(member -> member.transport == this));
+    broker.changeAndSignal(() -> broker.removeMembers(member -> member.transport == this));
   }
 
-  private <T> T answered(String what, Supplier<T> work) {
-    return broker.answered(config.connectTimeout(), what, work);
+  private <T> T runWhenReachable(String what, Supplier<T> work) {
+    return broker.runWhenReachable(config.connectTimeout(), what, work);
   }
 }

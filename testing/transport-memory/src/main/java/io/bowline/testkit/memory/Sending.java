@@ -9,28 +9,31 @@ import java.util.concurrent.CompletableFuture;
 
 /** A send in flight. Only its first result counts. */
 record Sending(
-    Outgoing message, MemoryTransport from, long generation, CompletableFuture<Receipt> answer) {
+    Outgoing message,
+    MemoryTransport sender,
+    long connectionGeneration,
+    CompletableFuture<Receipt> result) {
 
   void fail(Verdict verdict, String reason) {
-    answer.completeExceptionally(new TransportException(verdict, explained(reason)));
+    result.completeExceptionally(new TransportException(verdict, describeFailure(reason)));
   }
 
   /** Refuses the send for a fault of the message itself. */
   void refuseMessage(String reason) {
-    answer.completeExceptionally(TransportException.ofMessage(explained(reason), null));
+    result.completeExceptionally(TransportException.ofMessage(describeFailure(reason), null));
   }
 
-  private String explained(String reason) {
-    return "Sending " + message + " to " + from + ": " + reason;
+  private String describeFailure(String reason) {
+    return "Sending " + message + " to " + sender + ": " + reason;
   }
 
   void confirm(long offset) {
-    answer.complete(
+    result.complete(
         new Receipt(message.messageId(), message.topic(), message.lane(), Long.toString(offset)));
   }
 
   /** The size that is compared with the broker's limit. */
-  int bytes() {
+  int sizeBytes() {
     int headers =
         message.headers().entrySet().stream()
             .mapToInt(header -> header.getKey().length() + header.getValue().length())

@@ -9,10 +9,10 @@ import java.util.LinkedHashMap;
 /**
  * A stored message.
  *
- * @param since the time at which it was stored, by {@link System#nanoTime}
- * @param timestamp the time at which it was stored, in milliseconds since 1970
+ * @param storedAtNanos the time at which it was stored, by {@link System#nanoTime}
+ * @param storedAtMillis the time at which it was stored, in milliseconds since 1970
  */
-record StoredMessage(long offset, Outgoing message, long since, long timestamp) {
+record StoredMessage(long offset, Outgoing message, long storedAtNanos, long storedAtMillis) {
 
   /** Copies the body, so that the stored message cannot be changed. */
   static StoredMessage copyOf(long offset, Outgoing sent) {

@@ -21,11 +21,11 @@ final class Topic {
   @Nullable Growth growth;
 
   Topic(int lanes) {
-    extend(lanes);
+    growToLanes(lanes);
   }
 
   /** Adds empty lanes until there are this many. */
-  void extend(int count) {
+  void growToLanes(int count) {
     while (lanes.size() < count) {
       lanes.add(new LaneLog());
       groups.values().forEach(Group::addLane);
@@ -35,21 +35,21 @@ final class Topic {
   /**
    * Returns the group, creating it if necessary; a new one starts with the oldest stored message.
    */
-  Group group(String name) {
+  Group getOrCreateGroup(String name) {
     return groups.computeIfAbsent(name, fresh -> new Group(lanes));
   }
 
   /** Creates a group with the messages from this time on, or with none; false if it exists. */
-  boolean start(String name, Optional<Instant> time) {
+  boolean createGroupAt(String name, Optional<Instant> time) {
     if (groups.containsKey(name)) {
       return false;
     }
     long first = time.map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
-    for (GroupLane lane : group(name).lanes) {
-      lane.messages()
-          .takeWhile(stored -> stored.timestamp() < first)
+    for (GroupLane lane : getOrCreateGroup(name).lanes) {
+      lane.unacceptedMessages()
+          .takeWhile(stored -> stored.storedAtMillis() < first)
           .toList()
-          .forEach(stored -> lane.forget(stored.offset()));
+          .forEach(stored -> lane.removeMessage(stored.offset()));
     }
     return true;
   }
@@ -61,7 +61,8 @@ final class Topic {
     boolean room =
         log.makeRoom(
             InMemoryBroker.LANE_CAPACITY,
-            oldest -> groups.values().stream().anyMatch(g -> g.lanes.get(lane).holds(oldest)));
+            oldest ->
+                groups.values().stream().anyMatch(g -> g.lanes.get(lane).isUnaccepted(oldest)));
     if (!room) {
       return OptionalLong.empty();
     }
@@ -71,12 +72,12 @@ final class Topic {
   }
 
   /** Deletes matching messages, so that no group receives them any more. */
-  int lose(Predicate<Outgoing> which) {
+  int deleteMatching(Predicate<Outgoing> which) {
     int lost = 0;
     for (int lane = 0; lane < lanes.size(); lane++) {
-      for (long offset : lanes.get(lane).remove(which)) {
+      for (long offset : lanes.get(lane).removeMatching(which)) {
         for (Group group : groups.values()) {
-          group.lanes.get(lane).forget(offset);
+          group.lanes.get(lane).removeMessage(offset);
         }
         lost++;
       }

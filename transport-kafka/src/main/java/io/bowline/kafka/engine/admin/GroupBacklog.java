@@ -51,7 +51,7 @@ final class GroupBacklog {
   private final Lookups lookups;
   private final String topic;
   private final String group;
-  private final long end;
+  private final long deadlineNanos;
 
   /** The group's commits for all topics. Null until their first use fetches them. */
   private @Nullable Map<TopicPartition, OffsetAndMetadata> allCommits;
@@ -59,26 +59,26 @@ final class GroupBacklog {
   /**
    * Prepares one request about a group's backlog.
    *
-   * @param patience the longest wait for all answers together
+   * @param timeout the longest wait for all answers together
    */
   GroupBacklog(
-      Supplier<Admin> admin, Lookups lookups, String topic, String group, Duration patience) {
+      Supplier<Admin> admin, Lookups lookups, String topic, String group, Duration timeout) {
     this.admin = admin;
     this.lookups = lookups;
     this.topic = topic;
     this.group = group;
     this.allCommits = group.equals(NO_GROUP) ? Map.of() : null;
-    this.end = System.nanoTime() + patience.toNanos();
+    this.deadlineNanos = System.nanoTime() + timeout.toNanos();
   }
 
   /** Reads the end offsets last, so that messages committed meanwhile are not counted. */
   Backlog count(TopicDescription described) {
     int partitions = described.partitions().size();
-    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
-    Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, Offset.OLDEST);
-    Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, Offset.END);
-    dropThoseAhead(committed, last);
-    Map<TopicPartition, ListOffsetsResultInfo> stable = offsets(partitions, Offset.STABLE_END);
+    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(described);
+    Map<TopicPartition, ListOffsetsResultInfo> first = fetchOffsets(partitions, Offset.OLDEST);
+    Map<TopicPartition, ListOffsetsResultInfo> last = fetchOffsets(partitions, Offset.END);
+    dropCommitsAheadOfLog(committed, last);
+    Map<TopicPartition, ListOffsetsResultInfo> stable = fetchOffsets(partitions, Offset.STABLE_END);
     Map<Integer, Long> lanes = new HashMap<>();
     Set<Integer> held = new TreeSet<>();
     stable.forEach(
@@ -93,7 +93,7 @@ final class GroupBacklog {
         (partition, latest) ->
             lanes.put(
                 partition.partition(),
-                unread(
+                countUnread(
                     committed.get(partition),
                     Objects.requireNonNull(first.get(partition)).offset(),
                     latest.offset())));
@@ -105,25 +105,31 @@ final class GroupBacklog {
                 .formatted(held));
   }
 
-  private Map<TopicPartition, OffsetAndMetadata> committed() {
+  private Map<TopicPartition, OffsetAndMetadata> fetchCommits() {
     if (allCommits == null) {
       allCommits =
-          KafkaAnswers.await(lookups.allCommits(group), left(), tried("Looking up the commits"));
+          KafkaAnswers.await(
+              lookups.allCommits(group),
+              remainingTime(),
+              describeOperation("Looking up the commits"));
     }
     return allCommits;
   }
 
   /** The commits, except those for a deleted topic of the same name, which members ignore. */
-  private Map<TopicPartition, OffsetAndMetadata> committedFor(TopicDescription described) {
+  private Map<TopicPartition, OffsetAndMetadata> fetchValidCommits(TopicDescription described) {
     Future<String> asked = lookups.clusterId();
-    Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(committed());
-    String cluster = KafkaAnswers.await(asked, left(), tried("Looking up the cluster"));
+    Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(fetchCommits());
+    String cluster =
+        KafkaAnswers.await(asked, remainingTime(), describeOperation("Looking up the cluster"));
     Uuid id = described.topicId();
-    commits.values().removeIf(each -> each == null || TopicWatch.isOfAnother(each, id, cluster));
+    commits
+        .values()
+        .removeIf(each -> each == null || TopicWatch.isForDeletedTopic(each, id, cluster));
     return commits;
   }
 
-  private static void dropThoseAhead(
+  private static void dropCommitsAheadOfLog(
       Map<TopicPartition, OffsetAndMetadata> commits,
       Map<TopicPartition, ListOffsetsResultInfo> last) {
     last.forEach(
@@ -131,24 +137,24 @@ final class GroupBacklog {
             commits.computeIfPresent(
                 partition,
                 (same, commit) ->
-                    StartPositions.isAhead(commit, end.leaderEpoch()) ? null : commit));
+                    StartPositions.isCommitAheadOfLog(commit, end.leaderEpoch()) ? null : commit));
   }
 
   /** The offsets that a member would read now, and the losses that it would report. */
-  KafkaCursor.Unread ranges(TopicDescription described) {
+  KafkaCursor.Unread fetchUnreadRanges(TopicDescription described) {
     int partitions = described.partitions().size();
-    Set<TopicPartition> everCommitted = committed().keySet();
-    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
-    Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, Offset.OLDEST);
-    Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, Offset.END);
-    dropThoseAhead(committed, last);
+    Set<TopicPartition> everCommitted = fetchCommits().keySet();
+    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(described);
+    Map<TopicPartition, ListOffsetsResultInfo> first = fetchOffsets(partitions, Offset.OLDEST);
+    Map<TopicPartition, ListOffsetsResultInfo> last = fetchOffsets(partitions, Offset.END);
+    dropCommitsAheadOfLog(committed, last);
     List<KafkaCursor.Range> ranges = new ArrayList<>();
     List<Loss> losses = new ArrayList<>();
     last.forEach(
         (partition, latest) -> {
           long oldest = Objects.requireNonNull(first.get(partition)).offset();
           OffsetAndMetadata commit = committed.get(partition);
-          long unread = unread(commit, oldest, latest.offset());
+          long unread = countUnread(commit, oldest, latest.offset());
           ranges.add(
               new KafkaCursor.Range(partition, oldest, latest.offset() - unread, latest.offset()));
           LaneLookup.Log log = new LaneLookup.Log(oldest, latest.leaderEpoch());
@@ -156,20 +162,20 @@ final class GroupBacklog {
           int lane = partition.partition();
           if (commit == null) {
             if (everCommitted.contains(partition)) {
-              losses.add(KafkaLosses.deletion(id, lane, log));
+              losses.add(KafkaLosses.byDeletion(id, lane, log));
             }
           } else if (commit.offset() < oldest) {
-            losses.add(KafkaLosses.retention(id, lane, commit.offset(), log));
+            losses.add(KafkaLosses.byRetention(id, lane, commit.offset(), log));
           } else if (commit.offset() > latest.offset()) {
-            losses.add(KafkaLosses.truncation(id, lane, commit.offset(), log));
+            losses.add(KafkaLosses.byTruncation(id, lane, commit.offset(), log));
           }
         });
     return new KafkaCursor.Unread(topic, ranges, losses);
   }
 
   /** Whether the group has commits or members. */
-  boolean isKnown() {
-    return !committed().isEmpty() || !members().isEmpty();
+  boolean isGroupKnown() {
+    return !fetchCommits().isEmpty() || !fetchMembers().isEmpty();
   }
 
   /**
@@ -177,7 +183,7 @@ final class GroupBacklog {
    * rebalance, every member counts.
    */
   boolean hasMembers() {
-    Collection<MemberDescription> members = members();
+    Collection<MemberDescription> members = fetchMembers();
     List<TopicPartition> assigned =
         members.stream().flatMap(one -> one.assignment().topicPartitions().stream()).toList();
     return assigned.isEmpty()
@@ -185,13 +191,13 @@ final class GroupBacklog {
         : assigned.stream().anyMatch(partition -> partition.topic().equals(topic));
   }
 
-  private Collection<MemberDescription> members() {
+  private Collection<MemberDescription> fetchMembers() {
     try {
       ConsumerGroupDescription found =
           KafkaAnswers.await(
                   admin.get().describeConsumerGroups(List.of(group)).all(),
-                  left(),
-                  tried("Looking up the members"))
+                  remainingTime(),
+                  describeOperation("Looking up the members"))
               .get(group);
       return found == null ? List.of() : found.members();
     } catch (TransportException e) {
@@ -203,14 +209,14 @@ final class GroupBacklog {
   }
 
   /** Whether the group has an unread message that is older than the given time. */
-  boolean isOlder(TopicDescription described, Duration time) {
+  boolean hasUnreadOlderThan(TopicDescription described, Duration time) {
     int partitions = described.partitions().size();
     long since = System.currentTimeMillis() - time.toMillis();
-    Map<TopicPartition, OffsetAndMetadata> committed = committedFor(described);
-    Map<TopicPartition, ListOffsetsResultInfo> first = offsets(partitions, Offset.OLDEST);
-    Map<TopicPartition, ListOffsetsResultInfo> younger = offsetsAt(partitions, since);
-    Map<TopicPartition, ListOffsetsResultInfo> last = offsets(partitions, Offset.END);
-    dropThoseAhead(committed, last);
+    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(described);
+    Map<TopicPartition, ListOffsetsResultInfo> first = fetchOffsets(partitions, Offset.OLDEST);
+    Map<TopicPartition, ListOffsetsResultInfo> younger = fetchOffsetsAt(partitions, since);
+    Map<TopicPartition, ListOffsetsResultInfo> last = fetchOffsets(partitions, Offset.END);
+    dropCommitsAheadOfLog(committed, last);
     return last.entrySet().stream()
         .anyMatch(
             each -> {
@@ -218,7 +224,7 @@ final class GroupBacklog {
               long end = each.getValue().offset();
               // Messages without a known timestamp count as old.
               long from = Objects.requireNonNull(younger.get(partition)).offset();
-              return unread(
+              return countUnread(
                       committed.get(partition),
                       Objects.requireNonNull(first.get(partition)).offset(),
                       end)
@@ -230,48 +236,50 @@ final class GroupBacklog {
    * Counts the offsets from where a member would start if the partition was assigned to it now: see
    * {@link StartPositions}.
    */
-  static long unread(@Nullable OffsetAndMetadata committed, long first, long last) {
+  static long countUnread(@Nullable OffsetAndMetadata committed, long first, long last) {
     long position = committed == null ? first : committed.offset();
     boolean isKept = position >= first && position <= last;
     return Math.max(0, last - (isKept ? position : first));
   }
 
-  private Map<TopicPartition, ListOffsetsResultInfo> offsets(int partitions, Offset which) {
-    List<TopicPartition> all = partitions(partitions);
-    return awaited(all, () -> lookups.offsets(which, all)::apply);
+  private Map<TopicPartition, ListOffsetsResultInfo> fetchOffsets(int partitions, Offset which) {
+    List<TopicPartition> all = topicPartitions(partitions);
+    return awaitOffsets(all, () -> lookups.offsets(which, all)::apply);
   }
 
-  private Map<TopicPartition, ListOffsetsResultInfo> offsetsAt(int partitions, long timestamp) {
+  private Map<TopicPartition, ListOffsetsResultInfo> fetchOffsetsAt(
+      int partitions, long timestamp) {
     Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
-    partitions(partitions).forEach(one -> wanted.put(one, OffsetSpec.forTimestamp(timestamp)));
-    return awaited(wanted.keySet(), () -> admin.get().listOffsets(wanted)::partitionResult);
+    topicPartitions(partitions).forEach(one -> wanted.put(one, OffsetSpec.forTimestamp(timestamp)));
+    return awaitOffsets(wanted.keySet(), () -> admin.get().listOffsets(wanted)::partitionResult);
   }
 
-  private List<TopicPartition> partitions(int count) {
+  private List<TopicPartition> topicPartitions(int count) {
     return IntStream.range(0, count).mapToObj(lane -> new TopicPartition(topic, lane)).toList();
   }
 
-  private Map<TopicPartition, ListOffsetsResultInfo> awaited(
+  private Map<TopicPartition, ListOffsetsResultInfo> awaitOffsets(
       Collection<TopicPartition> partitions,
       Supplier<Function<TopicPartition, Future<ListOffsetsResultInfo>>> request) {
-    String tried = tried("Looking up the offsets");
-    return KafkaAnswers.onceKnown(
-        left(),
+    String tried = describeOperation("Looking up the offsets");
+    return KafkaAnswers.retryWhileTopicUnknown(
+        remainingTime(),
         () -> {
           var answers = request.get();
           Map<TopicPartition, ListOffsetsResultInfo> offsets = new HashMap<>();
           for (TopicPartition partition : partitions) {
-            offsets.put(partition, KafkaAnswers.await(answers.apply(partition), left(), tried));
+            offsets.put(
+                partition, KafkaAnswers.await(answers.apply(partition), remainingTime(), tried));
           }
           return offsets;
         });
   }
 
-  private Duration left() {
-    return Duration.ofNanos(Math.max(1, end - System.nanoTime()));
+  private Duration remainingTime() {
+    return Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
   }
 
-  private String tried(String what) {
+  private String describeOperation(String what) {
     String reader = group.equals(NO_GROUP) ? "" : " for group " + group;
     return what + " of topic " + topic + reader + " on Kafka";
   }

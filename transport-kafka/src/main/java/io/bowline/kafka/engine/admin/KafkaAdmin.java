@@ -44,38 +44,40 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
 public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   private final SharedAdmin admin;
-  private final Lookups prompt;
+  private final Lookups promptLookups;
 
-  private volatile Lookups backlogs;
+  private volatile Lookups backlogLookups;
 
-  private final Duration patience;
-  private final IntSupplier largestRequest;
+  private final Duration requestTimeout;
+  private final IntSupplier maxRequestBytes;
   private final KafkaAudit audit;
   private final TopicProvision provision;
   private final Optional<Growable> growth;
-  private final Supplier<Consumer<byte[], byte[]>> readers;
+  private final Supplier<Consumer<byte[], byte[]>> consumerFactory;
 
   /**
    * Creates the administration on top of a shared admin client.
    *
-   * @param patience the longest wait for one answer
-   * @param largestRequest the limit of our producer, in bytes
-   * @param readers opens a consumer without a group
+   * @param requestTimeout the longest wait for one answer
+   * @param maxRequestBytes the limit of our producer, in bytes
+   * @param consumerFactory opens a consumer without a group
    */
   public KafkaAdmin(
       SharedAdmin admin,
-      Duration patience,
-      IntSupplier largestRequest,
+      Duration requestTimeout,
+      IntSupplier maxRequestBytes,
       Function<TopicProvision, Growable> growth,
-      Supplier<Consumer<byte[], byte[]>> readers) {
-    this.readers = readers;
+      Supplier<Consumer<byte[], byte[]>> consumerFactory) {
+    this.consumerFactory = consumerFactory;
     this.admin = admin;
-    this.prompt = new Lookups(admin, patience, Pace.PROMPT);
-    this.backlogs = prompt;
-    this.patience = patience;
-    this.largestRequest = largestRequest;
-    this.audit = new KafkaAudit(admin, patience, largestRequest);
-    this.provision = new TopicProvision(admin, prompt, patience, audit::settings, Map.of());
+    this.promptLookups = new Lookups(admin, requestTimeout, Pace.PROMPT);
+    this.backlogLookups = promptLookups;
+    this.requestTimeout = requestTimeout;
+    this.maxRequestBytes = maxRequestBytes;
+    this.audit = new KafkaAudit(admin, requestTimeout, maxRequestBytes);
+    this.provision =
+        new TopicProvision(
+            admin, promptLookups, requestTimeout, audit::readTopicSettings, Map.of());
     this.growth = Optional.of(growth.apply(provision));
   }
 
@@ -126,7 +128,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
 
   private void awaitDeletion(Future<?> answer, String what) {
     try {
-      KafkaAnswers.await(answer, patience, "Deleting " + what + " on Kafka");
+      KafkaAnswers.await(answer, requestTimeout, "Deleting " + what + " on Kafka");
     } catch (TransportException failed) {
       Throwable cause = failed.getCause();
       if (cause instanceof GroupNotEmptyException) {
@@ -146,7 +148,8 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   @Override
   public List<String> topics() {
     Set<String> names =
-        KafkaAnswers.await(admin.get().listTopics().names(), patience, "Listing topics on Kafka");
+        KafkaAnswers.await(
+            admin.get().listTopics().names(), requestTimeout, "Listing topics on Kafka");
     return names.stream().sorted().toList();
   }
 
@@ -154,17 +157,18 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    * Moves backlog look-ups to the background client, since each consumer of the transport may ask
    * for its backlog at intervals.
    */
-  public void askForBacklogsBy(SharedAdmin background) {
-    backlogs = new Lookups(background, patience, Pace.BACKGROUND);
+  public void useForBacklogLookups(SharedAdmin background) {
+    backlogLookups = new Lookups(background, requestTimeout, Pace.BACKGROUND);
   }
 
   /** The backlog after the group's commits; the group needs no member. */
   @Override
   public Backlog backlog(String topic, String group) {
-    Duration wait = patience.plus(Pace.BACKGROUND.longest);
+    Duration wait = requestTimeout.plus(Pace.BACKGROUND.maxInterval);
     TopicDescription described =
-        KafkaAnswers.await(backlogs.topic(topic), wait, "Looking up topic " + topic + " on Kafka");
-    return new GroupBacklog(admin, backlogs, topic, group, wait).count(described);
+        KafkaAnswers.await(
+            backlogLookups.topic(topic), wait, "Looking up topic " + topic + " on Kafka");
+    return new GroupBacklog(admin, backlogLookups, topic, group, wait).count(described);
   }
 
   /**
@@ -173,14 +177,14 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    */
   @Override
   public Backlog backlogWithAge(String topic, String group) {
-    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
-    TopicDescription described = described(topic);
+    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
+    TopicDescription described = describeTopic(topic);
     Backlog backlog = question.count(described);
     if (backlog.messages() == 0 || !backlog.heldBack().isEmpty()) {
       return backlog;
     }
-    try (KafkaCursor cursor = cursor(question.ranges(described))) {
-      OptionalLong first = cursor.firstTimestamp();
+    try (KafkaCursor cursor = openCursor(question.fetchUnreadRanges(described))) {
+      OptionalLong first = cursor.readOldestTimestamp();
       return first.isEmpty()
           ? backlog
           : backlog.age(
@@ -192,37 +196,40 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
 
   @Override
   public Optional<BacklogCursor> browse(String topic, String group) {
-    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
-    return Optional.of(cursor(question.ranges(described(topic))));
+    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
+    return Optional.of(openCursor(question.fetchUnreadRanges(describeTopic(topic))));
   }
 
   @Override
   public Optional<BacklogCursor> browse(String topic) {
-    GroupBacklog question = new GroupBacklog(admin, prompt, topic, GroupBacklog.NO_GROUP, patience);
-    return Optional.of(cursor(question.ranges(described(topic))));
+    GroupBacklog question =
+        new GroupBacklog(admin, promptLookups, topic, GroupBacklog.NO_GROUP, requestTimeout);
+    return Optional.of(openCursor(question.fetchUnreadRanges(describeTopic(topic))));
   }
 
   @Override
   public String logId(String topic) {
-    return TopicWatch.commit(
-        described(topic).topicId(),
-        KafkaAnswers.await(clusterId(), patience, "Looking up the cluster on Kafka"));
+    return TopicWatch.commitMetadata(
+        describeTopic(topic).topicId(),
+        KafkaAnswers.await(clusterId(), requestTimeout, "Looking up the cluster on Kafka"));
   }
 
   @Override
-  public BacklogCursor lastAcknowledged(String topic, String group, int most) {
-    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
+  public BacklogCursor browseLastAcknowledged(String topic, String group, int most) {
+    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
     List<KafkaCursor.Range> read =
-        question.ranges(described(topic)).ranges().stream().map(one -> one.before(most)).toList();
-    return cursor(new KafkaCursor.Unread(topic, read, List.of()));
+        question.fetchUnreadRanges(describeTopic(topic)).ranges().stream()
+            .map(one -> one.lastRead(most))
+            .toList();
+    return openCursor(new KafkaCursor.Unread(topic, read, List.of()));
   }
 
   @Override
-  public void advance(String topic, String group, Map<Integer, Long> positions) {
+  public void advanceGroup(String topic, String group, Map<Integer, Long> positions) {
     String metadata = logId(topic);
-    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
+    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-    for (KafkaCursor.Range range : question.ranges(described(topic)).ranges()) {
+    for (KafkaCursor.Range range : question.fetchUnreadRanges(describeTopic(topic)).ranges()) {
       long position = positions.getOrDefault(range.partition().partition(), 0L);
       if (position > range.from()) {
         commits.put(range.partition(), new OffsetAndMetadata(position, metadata));
@@ -231,13 +238,13 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     if (!commits.isEmpty()) {
       KafkaAnswers.await(
           admin.get().alterConsumerGroupOffsets(group, commits).all(),
-          patience,
+          requestTimeout,
           "Moving group " + group + " forward in topic " + topic + " on Kafka");
     }
   }
 
-  private KafkaCursor cursor(KafkaCursor.Unread unread) {
-    return new KafkaCursor(readers.get(), unread, patience);
+  private KafkaCursor openCursor(KafkaCursor.Unread unread) {
+    return new KafkaCursor(consumerFactory.get(), unread, requestTimeout);
   }
 
   /** The groups with a commit for the topic, as far as the user may describe them. */
@@ -246,13 +253,14 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   public List<String> groups(String topic) {
     String tried = "Listing the groups of topic " + topic + " on Kafka";
     Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
-    KafkaAnswers.await(admin.get().listConsumerGroups().all(), patience, tried)
+    KafkaAnswers.await(admin.get().listConsumerGroups().all(), requestTimeout, tried)
         .forEach(group -> all.put(group.groupId(), new ListConsumerGroupOffsetsSpec()));
-    all.remove(KafkaGrowth.group(topic));
+    all.remove(KafkaGrowth.recordGroupOf(topic));
     if (all.isEmpty()) {
       return List.of();
     }
-    return KafkaAnswers.await(admin.get().listConsumerGroupOffsets(all).all(), patience, tried)
+    return KafkaAnswers.await(
+            admin.get().listConsumerGroupOffsets(all).all(), requestTimeout, tried)
         .entrySet()
         .stream()
         .filter(
@@ -265,12 +273,13 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   /** Kafka has a group as long as it has members or commits. */
   @Override
   public boolean knowsGroup(String topic, String group) {
-    return new GroupBacklog(admin, prompt, topic, group, patience).isKnown();
+    return new GroupBacklog(admin, promptLookups, topic, group, requestTimeout).isGroupKnown();
   }
 
   @Override
   public Fact<Boolean> hasMembers(String topic, String group) {
-    return Fact.of(new GroupBacklog(admin, prompt, topic, group, patience).hasMembers());
+    return Fact.of(
+        new GroupBacklog(admin, promptLookups, topic, group, requestTimeout).hasMembers());
   }
 
   /**
@@ -279,26 +288,28 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    */
   @Override
   public Fact<Boolean> unreadFor(String topic, String group, Duration time) {
-    GroupBacklog question = new GroupBacklog(admin, prompt, topic, group, patience);
-    return Fact.of(question.isOlder(described(topic), time));
+    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
+    return Fact.of(question.hasUnreadOlderThan(describeTopic(topic), time));
   }
 
   @Override
   public TopicAudit audit(String topic) {
-    return audit.of(topic);
+    return audit.auditTopic(topic);
   }
 
   @Override
   public OptionalLong maxMessageBytes(String topic) {
-    Optional<Long> ofTopic = topics().contains(topic) ? limitOf(topic) : Optional.empty();
-    return OptionalLong.of(Math.min(largestRequest.getAsInt(), ofTopic.orElse(Long.MAX_VALUE)));
+    Optional<Long> ofTopic =
+        topics().contains(topic) ? fetchMaxMessageBytes(topic) : Optional.empty();
+    return OptionalLong.of(Math.min(maxRequestBytes.getAsInt(), ofTopic.orElse(Long.MAX_VALUE)));
   }
 
   @Override
   public Optional<Cluster> cluster() {
     Set<String> id = Set.of();
     try {
-      String answer = KafkaAnswers.await(clusterId(), patience, "Looking up the cluster on Kafka");
+      String answer =
+          KafkaAnswers.await(clusterId(), requestTimeout, "Looking up the cluster on Kafka");
       id = answer == null || answer.isEmpty() ? id : Set.of(answer);
     } catch (TransportException failed) {
       if (failed.verdict() != Verdict.REFUSED) {
@@ -314,7 +325,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     var level =
         KafkaAnswers.await(
                 admin.get().describeFeatures().featureMetadata(),
-                patience,
+                requestTimeout,
                 "Reading the features of Kafka")
             .finalizedFeatures()
             .get("metadata.version");
@@ -324,7 +335,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   }
 
   public Future<String> clusterId() {
-    return prompt.clusterId();
+    return promptLookups.clusterId();
   }
 
   /**
@@ -332,8 +343,8 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    *
    * @throws TransportException REFUSED if it does not exist
    */
-  public TopicDescription described(String topic) {
-    return provision.described(topic);
+  public TopicDescription describeTopic(String topic) {
+    return provision.describeTopic(topic);
   }
 
   /**
@@ -341,12 +352,12 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    *
    * @throws TransportException REFUSED if it does not exist
    */
-  public int partitions(String topic) {
-    return provision.described(topic).partitions().size();
+  public int fetchPartitionCount(String topic) {
+    return provision.describeTopic(topic).partitions().size();
   }
 
   /** The {@code max.message.bytes} of a topic; empty without the permission to ask. */
-  public Optional<Long> limitOf(String topic) {
-    return audit.settings(topic).value().flatMap(all -> all.number("max.message.bytes"));
+  public Optional<Long> fetchMaxMessageBytes(String topic) {
+    return audit.readTopicSettings(topic).value().flatMap(all -> all.number("max.message.bytes"));
   }
 }

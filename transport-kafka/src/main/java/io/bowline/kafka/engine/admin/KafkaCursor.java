@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads ranges of offsets with a consumer that has no group. Confined to one thread. */
 final class KafkaCursor implements BacklogCursor {
-  private static final Duration POLL = Duration.ofMillis(100);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
   /**
    * The offsets of a partition.
@@ -41,8 +41,8 @@ final class KafkaCursor implements BacklogCursor {
    */
   record Range(TopicPartition partition, long oldest, long from, long end) {
     /** The last offsets that the group has read. */
-    Range before(int most) {
-      return new Range(partition, oldest, Math.max(oldest, from - most), from);
+    Range lastRead(int maxOffsets) {
+      return new Range(partition, oldest, Math.max(oldest, from - maxOffsets), from);
     }
   }
 
@@ -51,30 +51,30 @@ final class KafkaCursor implements BacklogCursor {
 
   private final Consumer<byte[], byte[]> consumer;
   private final Unread unread;
-  private final Duration patience;
+  private final Duration positionTimeout;
 
   /** The ends of the partitions that are still being read. */
-  private final Map<TopicPartition, Long> ends = new HashMap<>();
+  private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
 
   private long size;
 
   /**
    * Takes over a consumer.
    *
-   * @param patience the longest wait for a position
+   * @param positionTimeout the longest wait for a position
    */
-  KafkaCursor(Consumer<byte[], byte[]> consumer, Unread unread, Duration patience) {
+  KafkaCursor(Consumer<byte[], byte[]> consumer, Unread unread, Duration positionTimeout) {
     this.consumer = consumer;
     this.unread = unread;
-    this.patience = patience;
-    start(unread.ranges, Range::from);
+    this.positionTimeout = positionTimeout;
+    assignAndSeek(unread.ranges, Range::from);
   }
 
-  private void start(List<Range> ranges, ToLongFunction<Range> first) {
+  private void assignAndSeek(List<Range> ranges, ToLongFunction<Range> first) {
     List<Range> filled = ranges.stream().filter(one -> first.applyAsLong(one) < one.end).toList();
-    ends.clear();
-    filled.forEach(range -> ends.put(range.partition, range.end));
-    consumer.assign(Set.copyOf(ends.keySet()));
+    endOffsets.clear();
+    filled.forEach(range -> endOffsets.put(range.partition, range.end));
+    consumer.assign(Set.copyOf(endOffsets.keySet()));
     filled.forEach(range -> consumer.seek(range.partition, first.applyAsLong(range)));
     size = filled.stream().mapToLong(range -> range.end - first.applyAsLong(range)).sum();
   }
@@ -90,7 +90,7 @@ final class KafkaCursor implements BacklogCursor {
   public void rewind(@Nullable String key) {
     List<Range> all = unread.ranges;
     if (key == null || KeyBytes.mayBeBinary(key)) {
-      start(all, Range::oldest);
+      assignAndSeek(all, Range::oldest);
       return;
     }
     Set<Integer> lanes = new HashSet<>();
@@ -98,7 +98,7 @@ final class KafkaCursor implements BacklogCursor {
     for (int count = 1; count <= all.size(); count++) {
       lanes.add(Lanes.of(key, count));
     }
-    start(
+    assignAndSeek(
         all.stream().filter(range -> lanes.contains(range.partition.partition())).toList(),
         Range::oldest);
   }
@@ -111,16 +111,16 @@ final class KafkaCursor implements BacklogCursor {
   @Override
   public List<Delivery> next(Duration wait) {
     try {
-      return isAtEnd() ? List.of() : within(consumer.poll(wait));
+      return isAtEnd() ? List.of() : toDeliveriesInRange(consumer.poll(wait));
     } catch (KafkaException e) {
-      throw KafkaVerdicts.exception(Moment.POLLED, "Reading topic " + unread.topic, e);
+      throw KafkaVerdicts.toTransportException(Moment.POLLED, "Reading topic " + unread.topic, e);
     }
   }
 
-  private List<Delivery> within(ConsumerRecords<byte[], byte[]> records) {
+  private List<Delivery> toDeliveriesInRange(ConsumerRecords<byte[], byte[]> records) {
     List<Delivery> deliveries = new ArrayList<>();
     for (TopicPartition partition : records.partitions()) {
-      long end = ends.getOrDefault(partition, 0L);
+      long end = endOffsets.getOrDefault(partition, 0L);
       for (ConsumerRecord<byte[], byte[]> record : records.records(partition)) {
         if (record.offset() < end) {
           deliveries.add(new KafkaDelivery(record, 0, 1));
@@ -129,9 +129,9 @@ final class KafkaCursor implements BacklogCursor {
     }
     // The last offsets may have no records: markers of transactions, or compacted ones.
     for (TopicPartition partition :
-        records.isEmpty() ? Set.copyOf(ends.keySet()) : records.partitions()) {
-      if (consumer.position(partition, patience) >= ends.getOrDefault(partition, 0L)) {
-        ends.remove(partition);
+        records.isEmpty() ? Set.copyOf(endOffsets.keySet()) : records.partitions()) {
+      if (consumer.position(partition, positionTimeout) >= endOffsets.getOrDefault(partition, 0L)) {
+        endOffsets.remove(partition);
         consumer.pause(Set.of(partition));
       }
     }
@@ -143,14 +143,14 @@ final class KafkaCursor implements BacklogCursor {
    *
    * @return their lowest timestamp; empty if they have none, or a partition did not answer in time
    */
-  OptionalLong firstTimestamp() {
-    long end = System.nanoTime() + patience.toNanos();
+  OptionalLong readOldestTimestamp() {
+    long end = System.nanoTime() + positionTimeout.toNanos();
     LongStream.Builder timestamps = LongStream.builder();
     while (!isAtEnd() && end - System.nanoTime() > 0) {
-      for (Delivery delivery : next(POLL)) {
+      for (Delivery delivery : next(POLL_TIMEOUT)) {
         delivery.logTimestamp().ifPresent(timestamps::add);
         TopicPartition partition = new TopicPartition(unread.topic, delivery.lane());
-        if (ends.remove(partition) != null) {
+        if (endOffsets.remove(partition) != null) {
           consumer.pause(Set.of(partition));
         }
       }
@@ -160,7 +160,7 @@ final class KafkaCursor implements BacklogCursor {
 
   @Override
   public boolean isAtEnd() {
-    return ends.isEmpty();
+    return endOffsets.isEmpty();
   }
 
   @Override

@@ -49,45 +49,45 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KafkaGrowth implements Growable {
 
-  private static final String GROUP = "bowline.grow.";
+  private static final String GROUP_PREFIX = "bowline.grow.";
   private static final String OFFSETS_TOPIC = "__consumer_offsets";
-  private static final Pattern RECORD =
+  private static final Pattern GROWTH_RECORD_PATTERN =
       Pattern.compile("1;from=([1-9][0-9]{0,8});to=([1-9][0-9]{0,8});state=([A-Z]+);topic=(.*)");
 
   private final Supplier<Admin> admin;
   private final Transport transport;
 
   /** Receives each count of the partitions of a topic. */
-  private final ObjIntConsumer<String> counted;
+  private final ObjIntConsumer<String> partitionCountListener;
 
   private final TopicProvision provision;
-  private final Duration patience;
+  private final Duration requestTimeout;
   private final Duration checkInterval;
 
   /** Whether the cluster may have commits. */
-  private volatile boolean hasOffsets;
+  private volatile boolean offsetsTopicMayExist;
 
   /**
-   * @param patience the longest wait for one answer
+   * @param requestTimeout the longest wait for one answer
    */
   public KafkaGrowth(
       Supplier<Admin> admin,
       Transport transport,
-      ObjIntConsumer<String> counted,
+      ObjIntConsumer<String> partitionCountListener,
       TopicProvision provision,
-      Duration patience,
+      Duration requestTimeout,
       Duration checkInterval) {
     this.admin = admin;
     this.transport = transport;
-    this.counted = counted;
+    this.partitionCountListener = partitionCountListener;
     this.provision = provision;
-    this.patience = patience;
+    this.requestTimeout = requestTimeout;
     this.checkInterval = checkInterval;
   }
 
   /** The consumer group whose commit holds the record of a topic's growth. */
-  static String group(String topic) {
-    return GROUP + topic;
+  static String recordGroupOf(String topic) {
+    return GROUP_PREFIX + topic;
   }
 
   @Override
@@ -97,13 +97,13 @@ public final class KafkaGrowth implements Growable {
 
   @Override
   public Duration settleTime() {
-    return SafeSettings.LONGEST_CHECK_INTERVAL.multipliedBy(4);
+    return SafeSettings.MAX_CHECK_INTERVAL.multipliedBy(4);
   }
 
   @Override
   public int lanes(String topic) {
-    int partitions = provision.described(topic).partitions().size();
-    counted.accept(topic, partitions);
+    int partitions = provision.describeTopic(topic).partitions().size();
+    partitionCountListener.accept(topic, partitions);
     return partitions;
   }
 
@@ -113,29 +113,30 @@ public final class KafkaGrowth implements Growable {
    */
   @Override
   public Optional<Growth> growth(String topic) {
-    if (!hasOffsets()) {
+    if (!mayHaveOffsetsTopic()) {
       return Optional.empty();
     }
     TopicPartition first = new TopicPartition(topic, 0);
-    Duration wait = patience.dividedBy(2);
+    Duration wait = requestTimeout.dividedBy(2);
     ListConsumerGroupOffsetsResult result =
         admin
             .get()
             .listConsumerGroupOffsets(
                 Map.of(
-                    group(topic),
+                    recordGroupOf(topic),
                     new ListConsumerGroupOffsetsSpec().topicPartitions(List.of(first))),
                 new ListConsumerGroupOffsetsOptions()
                     .timeoutMs((int) Math.min(Integer.MAX_VALUE, wait.toMillis())));
     String tried = "Reading the growth of topic " + topic + " on Kafka";
     try {
       return Optional.ofNullable(
-              KafkaAnswers.await(result.partitionsToOffsetAndMetadata(group(topic)), wait, tried)
+              KafkaAnswers.await(
+                      result.partitionsToOffsetAndMetadata(recordGroupOf(topic)), wait, tried)
                   .get(first))
-          .flatMap(commit -> read(topic, commit.metadata()));
+          .flatMap(commit -> parseGrowth(topic, commit.metadata()));
     } catch (TransportException e) {
       if (e.getCause() instanceof GroupAuthorizationException) {
-        throw denied(tried, "Describe on group " + group(topic), e);
+        throw permissionFailure(tried, "Describe on group " + recordGroupOf(topic), e);
       }
       throw e;
     }
@@ -145,10 +146,10 @@ public final class KafkaGrowth implements Growable {
    * Whether the topic of committed offsets may exist. A request for commits would create it, which
    * takes seconds, and never succeeds while the cluster has too few brokers for it.
    */
-  private boolean hasOffsets() {
-    if (!hasOffsets) {
+  private boolean mayHaveOffsetsTopic() {
+    if (!offsetsTopicMayExist) {
       try {
-        provision.described(OFFSETS_TOPIC);
+        provision.describeTopic(OFFSETS_TOPIC);
       } catch (TransportException e) {
         if (e.getCause() instanceof UnknownTopicOrPartitionException) {
           return false;
@@ -157,7 +158,7 @@ public final class KafkaGrowth implements Growable {
           throw e;
         }
       }
-      hasOffsets = true;
+      offsetsTopicMayExist = true;
     }
     return true;
   }
@@ -166,10 +167,10 @@ public final class KafkaGrowth implements Growable {
    * Parses the record of a growth. Empty for a commit of another program, or for an earlier topic
    * of this name.
    */
-  private Optional<Growth> read(String topic, String metadata) {
-    Matcher fields = RECORD.matcher(metadata);
+  private Optional<Growth> parseGrowth(String topic, String metadata) {
+    Matcher fields = GROWTH_RECORD_PATTERN.matcher(metadata);
     try {
-      return fields.matches() && fields.group(4).equals(id(topic))
+      return fields.matches() && fields.group(4).equals(fetchTopicId(topic))
           ? Optional.of(
               new Growth(
                   Integer.parseInt(fields.group(1)),
@@ -181,22 +182,22 @@ public final class KafkaGrowth implements Growable {
     }
   }
 
-  private String id(String topic) {
-    return provision.described(topic).topicId().toString();
+  private String fetchTopicId(String topic) {
+    return provision.describeTopic(topic).topicId().toString();
   }
 
   @Override
   public void check(String topic, Growth planned) {
-    String tried = tried(topic, planned);
+    String tried = describeOperation(topic, planned);
     requireTopicRights(topic, tried);
     requireNoCompaction(topic, tried);
     if (lanes(topic) < planned.to()) {
-      create(topic, planned, new CreatePartitionsOptions().validateOnly(true));
+      createPartitions(topic, planned, new CreatePartitionsOptions().validateOnly(true));
     }
     try {
       // Tests the permission on the group: Kafka checks it first, and stores nothing for a
       // partition that does not exist.
-      commit(new TopicPartition(topic, Integer.MAX_VALUE), planned);
+      commitGrowthRecord(new TopicPartition(topic, Integer.MAX_VALUE), planned);
     } catch (TransportException e) {
       if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) {
         throw e;
@@ -210,7 +211,7 @@ public final class KafkaGrowth implements Growable {
     Map<String, TopicDescription> found =
         KafkaAnswers.await(
             admin.get().describeTopics(List.of(topic), withRights).allTopicNames(),
-            patience,
+            requestTimeout,
             tried);
     Set<AclOperation> granted = Objects.requireNonNull(found.get(topic)).authorizedOperations();
     if (granted == null || granted.isEmpty()) {
@@ -226,14 +227,15 @@ public final class KafkaGrowth implements Growable {
             .map(AclOperation::name)
             .toList();
     if (!missing.isEmpty()) {
-      throw denied(tried, String.join(", ", missing) + " on topic " + topic, null);
+      throw permissionFailure(tried, String.join(", ", missing) + " on topic " + topic, null);
     }
   }
 
   private void requireNoCompaction(String topic, String tried) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
     Map<ConfigResource, Config> all =
-        KafkaAnswers.await(admin.get().describeConfigs(List.of(resource)).all(), patience, tried);
+        KafkaAnswers.await(
+            admin.get().describeConfigs(List.of(resource)).all(), requestTimeout, tried);
     if (new KafkaSettings(all.get(resource))
         .text("cleanup.policy")
         .orElse("")
@@ -248,13 +250,13 @@ public final class KafkaGrowth implements Growable {
 
   @Override
   public void advance(String topic, Growth next) {
-    commit(new TopicPartition(topic, 0), next);
-    hasOffsets = true;
+    commitGrowthRecord(new TopicPartition(topic, 0), next);
+    offsetsTopicMayExist = true;
     if (next.state() != Growth.State.PLANNED) {
       return;
     }
     try {
-      create(topic, next, new CreatePartitionsOptions());
+      createPartitions(topic, next, new CreatePartitionsOptions());
     } catch (TransportException e) {
       // The partitions exist already.
       if (!(e.getCause() instanceof InvalidPartitionsException)) {
@@ -262,42 +264,45 @@ public final class KafkaGrowth implements Growable {
       }
     }
     provision.awaitLeaders(
-        TopicSpec.of(topic).lanes(next.to()), System.nanoTime() + patience.toNanos());
+        TopicSpec.of(topic).lanes(next.to()), System.nanoTime() + requestTimeout.toNanos());
   }
 
-  private void create(String topic, Growth growth, CreatePartitionsOptions options) {
+  private void createPartitions(String topic, Growth growth, CreatePartitionsOptions options) {
     Map<String, NewPartitions> more = Map.of(topic, NewPartitions.increaseTo(growth.to()));
     KafkaAnswers.await(
-        admin.get().createPartitions(more, options).all(), patience, tried(topic, growth));
+        admin.get().createPartitions(more, options).all(),
+        requestTimeout,
+        describeOperation(topic, growth));
   }
 
-  private void commit(TopicPartition partition, Growth growth) {
+  private void commitGrowthRecord(TopicPartition partition, Growth growth) {
     String text =
         "1;from=%s;to=%s;state=%s;topic=%s"
-            .formatted(growth.from(), growth.to(), growth.state(), id(partition.topic()));
-    String group = group(partition.topic());
-    String tried = tried(partition.topic(), growth);
+            .formatted(growth.from(), growth.to(), growth.state(), fetchTopicId(partition.topic()));
+    String group = recordGroupOf(partition.topic());
+    String tried = describeOperation(partition.topic(), growth);
     try {
       KafkaAnswers.await(
           admin
               .get()
               .alterConsumerGroupOffsets(group, Map.of(partition, new OffsetAndMetadata(0, text)))
               .partitionResult(partition),
-          patience,
+          requestTimeout,
           tried);
     } catch (TransportException e) {
       if (e.getCause() instanceof GroupAuthorizationException) {
-        throw denied(tried, "Read on group " + group, e);
+        throw permissionFailure(tried, "Read on group " + group, e);
       }
       throw e;
     }
   }
 
-  private static String tried(String topic, Growth growth) {
+  private static String describeOperation(String topic, Growth growth) {
     return "Growing topic " + topic + " to " + growth.to() + " partitions on Kafka";
   }
 
-  private static TransportException denied(String tried, String right, @Nullable Throwable cause) {
+  private static TransportException permissionFailure(
+      String tried, String right, @Nullable Throwable cause) {
     return new TransportException(
         Verdict.REFUSED, tried + " is not permitted. Grant this user " + right + ".", cause);
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.admin;
 
-import static io.bowline.kafka.engine.audit.TopicFindings.MIN_IN_SYNC;
-import static io.bowline.kafka.engine.audit.TopicFindings.UNCLEAN;
+import static io.bowline.kafka.engine.audit.TopicFindings.MIN_IN_SYNC_SETTING;
+import static io.bowline.kafka.engine.audit.TopicFindings.UNCLEAN_ELECTION_SETTING;
 
 import io.bowline.audit.Fact;
 import io.bowline.engine.Plural;
@@ -50,41 +50,41 @@ import org.slf4j.LoggerFactory;
  */
 public final class TopicProvision {
   private static final Logger LOG = LoggerFactory.getLogger(TopicProvision.class);
-  private static final String LARGEST = "max.message.bytes";
-  private static final String RETENTION = "retention.ms";
+  private static final String MAX_MESSAGE_BYTES_SETTING = "max.message.bytes";
+  private static final String RETENTION_SETTING = "retention.ms";
 
   private final Supplier<Admin> admin;
   private final Lookups lookups;
-  private final Duration patience;
-  private final Function<String, Fact<KafkaSettings>> settings;
+  private final Duration requestTimeout;
+  private final Function<String, Fact<KafkaSettings>> settingsLookup;
 
   /** For a dead-letter topic, the topic whose messages it takes. */
-  private final Map<String, String> origins;
+  private final Map<String, String> sourceByDeadLetterTopic;
 
   /**
    * Creates topics through this admin client.
    *
-   * @param patience the longest wait for one answer
-   * @param settings reads the settings of a topic
+   * @param requestTimeout the longest wait for one answer
+   * @param settingsLookup reads the settings of a topic
    */
   TopicProvision(
       Supplier<Admin> admin,
       Lookups lookups,
-      Duration patience,
-      Function<String, Fact<KafkaSettings>> settings,
-      Map<String, String> origins) {
-    this.origins = origins;
+      Duration requestTimeout,
+      Function<String, Fact<KafkaSettings>> settingsLookup,
+      Map<String, String> sourceByDeadLetterTopic) {
+    this.sourceByDeadLetterTopic = sourceByDeadLetterTopic;
     this.admin = admin;
     this.lookups = lookups;
-    this.patience = patience;
-    this.settings = settings;
+    this.requestTimeout = requestTimeout;
+    this.settingsLookup = settingsLookup;
   }
 
   /** A copy that knows the dead-letter topic of this topic. */
   TopicProvision withDeadLettersOf(TopicSpec spec) {
     Map<String, String> origin =
         spec.deadLetters().map(dead -> Map.of(dead, spec.topic())).orElse(Map.of());
-    return new TopicProvision(admin, lookups, patience, settings, origin);
+    return new TopicProvision(admin, lookups, requestTimeout, settingsLookup, origin);
   }
 
   /** A topic with the replicas and the settings that this cluster accepts. */
@@ -93,21 +93,21 @@ public final class TopicProvision {
 
     /** The settings of new topics; {@code min.insync.replicas} only if one broker may fail. */
     static Safe of(TopicSpec spec, TopicStorage storage, int replicas) {
-      Map<String, String> settings = new TreeMap<>(Map.of(UNCLEAN, "false"));
-      if (replicas >= TopicFindings.REPLICAS) {
-        settings.put(MIN_IN_SYNC, Integer.toString(inSync(replicas)));
+      Map<String, String> settings = new TreeMap<>(Map.of(UNCLEAN_ELECTION_SETTING, "false"));
+      if (replicas >= TopicFindings.RECOMMENDED_REPLICAS) {
+        settings.put(MIN_IN_SYNC_SETTING, Integer.toString(minInSyncReplicas(replicas)));
       }
       return new Safe(spec, storage, replicas, settings);
     }
 
-    static int inSync(int replicas) {
-      return replicas < TopicFindings.REPLICAS ? 1 : replicas / 2 + 1;
+    static int minInSyncReplicas(int replicas) {
+      return replicas < TopicFindings.RECOMMENDED_REPLICAS ? 1 : replicas / 2 + 1;
     }
 
     /**
      * This topic, then with fewer and fewer settings, for clusters that let clients set only some.
      */
-    List<Safe> choices() {
+    List<Safe> withFallbacks() {
       List<Safe> choices = new ArrayList<>(List.of(this));
       if (settings.size() > 1) {
         settings.forEach(
@@ -117,19 +117,19 @@ public final class TopicProvision {
       return choices;
     }
 
-    Safe withLimit(long bytes) {
+    Safe withMaxMessageBytes(long bytes) {
       Map<String, String> more = new TreeMap<>(settings);
-      more.put(LARGEST, Long.toString(bytes));
+      more.put(MAX_MESSAGE_BYTES_SETTING, Long.toString(bytes));
       return new Safe(spec, storage, replicas, more);
     }
 
-    boolean covers(Safe wanted) {
+    boolean hasAllSettingsOf(Safe wanted) {
       return settings.entrySet().containsAll(wanted.settings.entrySet());
     }
 
-    NewTopic topic() {
+    NewTopic toNewTopic() {
       Map<String, String> all = new TreeMap<>(settings);
-      storage.retention().ifPresent(time -> all.put(RETENTION, "" + time.toMillis()));
+      storage.retention().ifPresent(time -> all.put(RETENTION_SETTING, "" + time.toMillis()));
       return new NewTopic(spec.topic(), spec.lanes(), (short) replicas).configs(all);
     }
 
@@ -141,12 +141,14 @@ public final class TopicProvision {
 
   /** Creates the topic, and waits until each partition has a leader that answers. */
   Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
-    long end = System.nanoTime() + patience.toNanos();
-    Optional<TopicDescription> found = find(spec.topic());
+    long end = System.nanoTime() + requestTimeout.toNanos();
+    Optional<TopicDescription> found = findTopic(spec.topic());
     Optional<Safe> made =
-        found.isEmpty() && mode == Mode.MAKE ? create(spec, storage) : Optional.empty();
+        found.isEmpty() && mode == Mode.MAKE
+            ? createWithMostReplicas(spec, storage)
+            : Optional.empty();
     if (mode == Mode.MAKE) {
-      found = await(spec.topic(), found, end);
+      found = awaitTopic(spec.topic(), found, end);
     }
     int lanes = found.map(one -> one.partitions().size()).orElse(spec.lanes());
     if (mode == Mode.MAKE && lanes == spec.lanes()) {
@@ -154,7 +156,7 @@ public final class TopicProvision {
     }
     List<Part> parts = new ArrayList<>();
     if (made.isPresent() || found.isEmpty()) {
-      Safe safe = made.orElseGet(() -> Safe.of(spec, storage, replicas(spec, storage)));
+      Safe safe = made.orElseGet(() -> Safe.of(spec, storage, wantedReplicas(spec, storage)));
       parts.add(Part.absent(mode, "topic " + spec.topic(), safe.toString()));
       String of = " of topic " + spec.topic();
       storage
@@ -164,11 +166,11 @@ public final class TopicProvision {
           .retention()
           .ifPresent(
               time -> parts.add(Part.absent(mode, "retention" + of, time.toMillis() + " ms")));
-      if (made.isPresent() && !safe.covers(Safe.of(spec, storage, safe.replicas))) {
-        parts.addAll(comparedSettings(spec.topic(), safe.replicas));
+      if (made.isPresent() && !safe.hasAllSettingsOf(Safe.of(spec, storage, safe.replicas))) {
+        parts.addAll(compareSettings(spec.topic(), safe.replicas));
       }
     } else {
-      parts.addAll(compared(spec, storage, found.get()));
+      parts.addAll(compareTopic(spec, storage, found.get()));
     }
     return new Provisioning(spec.topic(), lanes, parts);
   }
@@ -177,70 +179,72 @@ public final class TopicProvision {
    * Compares an existing topic with the wanted one. More replicas, and a higher number of them in
    * sync, are accepted.
    */
-  private List<Part> compared(TopicSpec spec, TopicStorage storage, TopicDescription found) {
+  private List<Part> compareTopic(TopicSpec spec, TopicStorage storage, TopicDescription found) {
     String topic = "topic " + spec.topic();
-    int wanted = replicas(spec, storage);
+    int wanted = wantedReplicas(spec, storage);
     List<Part> parts = new ArrayList<>();
     int lanes = found.partitions().size();
     parts.add(Part.compared(topic, Plural.of(spec.lanes(), "lane"), Plural.of(lanes, "lane")));
-    int replicas = TopicFindings.replicas(found);
-    parts.add(atLeast("replication factor of " + topic, wanted, replicas));
-    parts.addAll(comparedSettings(spec.topic(), wanted));
-    storage.retention().ifPresent(time -> parts.add(comparedRetention(spec.topic(), time)));
+    int replicas = TopicFindings.replicationFactorOf(found);
+    parts.add(compareAtLeast("replication factor of " + topic, wanted, replicas));
+    parts.addAll(compareSettings(spec.topic(), wanted));
+    storage.retention().ifPresent(time -> parts.add(compareRetention(spec.topic(), time)));
     return parts;
   }
 
-  private Part comparedRetention(String topic, Duration time) {
+  private Part compareRetention(String topic, Duration time) {
     String what = "retention of topic " + topic;
     String wanted = time.toMillis() + " ms";
-    return settings
+    return settingsLookup
         .apply(topic)
         .value()
-        .flatMap(all -> all.text(RETENTION))
+        .flatMap(all -> all.text(RETENTION_SETTING))
         .map(found -> Part.compared(what, wanted, found + " ms"))
-        .orElseGet(() -> unreported(what, wanted));
+        .orElseGet(() -> unreportedPart(what, wanted));
   }
 
-  private List<Part> comparedSettings(String name, int replicas) {
+  private List<Part> compareSettings(String name, int replicas) {
     String topic = "topic " + name;
-    int inSync = Safe.inSync(replicas);
-    Fact<KafkaSettings> read = settings.apply(name);
+    int inSync = Safe.minInSyncReplicas(replicas);
+    Fact<KafkaSettings> read = settingsLookup.apply(name);
     if (read.value().isEmpty()) {
-      String wanted = UNCLEAN + " false, " + MIN_IN_SYNC + " " + inSync;
+      String wanted = UNCLEAN_ELECTION_SETTING + " false, " + MIN_IN_SYNC_SETTING + " " + inSync;
       return List.of(new Part("settings of " + topic, State.UNREAD, wanted, read.why()));
     }
     KafkaSettings all = read.value().get();
     return List.of(
-        all.text(UNCLEAN)
-            .map(on -> Part.compared(UNCLEAN + " of " + topic, "false", on))
-            .orElseGet(() -> unreported(UNCLEAN + " of " + topic, "false")),
-        all.number(MIN_IN_SYNC)
-            .map(least -> atLeast(MIN_IN_SYNC + " of " + topic, inSync, least))
-            .orElseGet(() -> unreported(MIN_IN_SYNC + " of " + topic, "" + inSync)));
+        all.text(UNCLEAN_ELECTION_SETTING)
+            .map(on -> Part.compared(UNCLEAN_ELECTION_SETTING + " of " + topic, "false", on))
+            .orElseGet(() -> unreportedPart(UNCLEAN_ELECTION_SETTING + " of " + topic, "false")),
+        all.number(MIN_IN_SYNC_SETTING)
+            .map(least -> compareAtLeast(MIN_IN_SYNC_SETTING + " of " + topic, inSync, least))
+            .orElseGet(() -> unreportedPart(MIN_IN_SYNC_SETTING + " of " + topic, "" + inSync)));
   }
 
-  private static Part unreported(String what, String wanted) {
+  private static Part unreportedPart(String what, String wanted) {
     return new Part(what, State.UNREAD, wanted, "this broker does not report it");
   }
 
-  private static Part atLeast(String what, long wanted, long found) {
+  private static Part compareAtLeast(String what, long wanted, long found) {
     return Part.compared(what, "" + wanted, "" + (found > wanted ? wanted : found));
   }
 
-  private int replicas(TopicSpec spec, TopicStorage storage) {
+  private int wantedReplicas(TopicSpec spec, TopicStorage storage) {
     return storage.replicas().orElseGet(() -> possibleReplicas(spec));
   }
 
   private int possibleReplicas(TopicSpec spec) {
     Collection<Node> brokers =
         KafkaAnswers.await(
-            admin.get().describeCluster().nodes(), patience, tried("Asking for the brokers", spec));
-    return Math.min(TopicFindings.REPLICAS, Math.max(1, brokers.size()));
+            admin.get().describeCluster().nodes(),
+            requestTimeout,
+            describeOperation("Asking for the brokers", spec));
+    return Math.min(TopicFindings.RECOMMENDED_REPLICAS, Math.max(1, brokers.size()));
   }
 
-  private Optional<TopicDescription> find(String topic) {
+  private Optional<TopicDescription> findTopic(String topic) {
     try {
-      return Optional.of(described(topic));
+      return Optional.of(describeTopic(topic));
     } catch (TransportException e) {
       if (e.getCause() instanceof UnknownTopicOrPartitionException) {
         return Optional.empty();
@@ -254,13 +258,13 @@ public final class TopicProvision {
    *
    * @throws TransportException REFUSED if it does not exist
    */
-  TopicDescription described(String topic) {
+  TopicDescription describeTopic(String topic) {
     String tried = "Looking up topic " + topic + " on Kafka";
     // The look-up is retried after a change of user, since its failure would reject a send.
-    return KafkaAnswers.repeated(
+    return KafkaAnswers.retryWhile(
         KafkaVerdicts::isChangeOfUser,
-        patience,
-        () -> KafkaAnswers.await(lookups.topic(topic), patience, tried));
+        requestTimeout,
+        () -> KafkaAnswers.await(lookups.topic(topic), requestTimeout, tried));
   }
 
   /**
@@ -269,14 +273,14 @@ public final class TopicProvision {
    *
    * @return what was created; empty if another client created it at the same time
    */
-  private Optional<Safe> create(TopicSpec spec, TopicStorage storage) {
+  private Optional<Safe> createWithMostReplicas(TopicSpec spec, TopicStorage storage) {
     Optional<Integer> requested = storage.replicas();
     if (requested.isPresent()) {
-      return create(Safe.of(spec, storage, requested.get()));
+      return createWithFallbacks(Safe.of(spec, storage, requested.get()));
     }
-    for (int replicas = TopicFindings.REPLICAS; ; replicas--) {
+    for (int replicas = TopicFindings.RECOMMENDED_REPLICAS; ; replicas--) {
       try {
-        return create(Safe.of(spec, storage, replicas));
+        return createWithFallbacks(Safe.of(spec, storage, replicas));
       } catch (TransportException e) {
         if (replicas == 1 || !(e.getCause() instanceof InvalidReplicationFactorException)) {
           throw e;
@@ -285,20 +289,25 @@ public final class TopicProvision {
     }
   }
 
-  private Optional<Safe> create(Safe wanted) {
+  private Optional<Safe> createWithFallbacks(Safe wanted) {
     String topic = wanted.spec.topic();
     String tried =
-        tried("Creating a topic with " + Plural.of(wanted.spec.lanes(), "lane"), wanted.spec);
+        describeOperation(
+            "Creating a topic with " + Plural.of(wanted.spec.lanes(), "lane"), wanted.spec);
     Optional<TransportException> refusal = Optional.empty();
-    List<Safe> choices = new ArrayList<>(wanted.choices());
-    limitForCopies(topic).ifPresent(bytes -> choices.add(0, wanted.withLimit(bytes)));
+    List<Safe> choices = new ArrayList<>(wanted.withFallbacks());
+    maxDeadLetterBytes(topic).ifPresent(bytes -> choices.add(0, wanted.withMaxMessageBytes(bytes)));
     for (Safe each : choices) {
       try {
-        KafkaAnswers.await(admin.get().createTopics(List.of(each.topic())).all(), patience, tried);
+        KafkaAnswers.await(
+            admin.get().createTopics(List.of(each.toNewTopic())).all(), requestTimeout, tried);
         LOG.info("Created topic {}: {}", topic, each);
         refusal.ifPresent(
             why ->
-                LOG.warn("The cluster refused other settings of topic {}: {}", topic, reason(why)));
+                LOG.warn(
+                    "The cluster refused other settings of topic {}: {}",
+                    topic,
+                    describeRefusal(why)));
         return Optional.of(each);
       } catch (TransportException e) {
         if (e.getCause() instanceof TopicExistsException) {
@@ -319,24 +328,24 @@ public final class TopicProvision {
    * The message size that a dead-letter topic needs. Empty for other topics, or if the limit of the
    * source topic cannot be read.
    */
-  private Optional<Long> limitForCopies(String topic) {
-    return Optional.ofNullable(origins.get(topic))
-        .flatMap(origin -> settings.apply(origin).value())
-        .flatMap(ofOrigin -> ofOrigin.number(LARGEST))
+  private Optional<Long> maxDeadLetterBytes(String topic) {
+    return Optional.ofNullable(sourceByDeadLetterTopic.get(topic))
+        .flatMap(origin -> settingsLookup.apply(origin).value())
+        .flatMap(ofOrigin -> ofOrigin.number(MAX_MESSAGE_BYTES_SETTING))
         .map(bytes -> Math.min(Integer.MAX_VALUE, bytes + SafeSettings.COPY_HEADROOM_BYTES));
   }
 
-  private static String reason(TransportException refusal) {
+  private static String describeRefusal(TransportException refusal) {
     return Objects.requireNonNull(refusal.getCause()).toString();
   }
 
   /** Repeats the request, since not every broker knows a new topic yet. */
-  private Optional<TopicDescription> await(
-      String topic, Optional<TopicDescription> known, long end) {
+  private Optional<TopicDescription> awaitTopic(
+      String topic, Optional<TopicDescription> known, long deadlineNanos) {
     Optional<TopicDescription> found = known;
     while (found.isEmpty()) {
-      found = find(topic);
-      if (found.isEmpty() && !KafkaAnswers.waitABit(end)) {
+      found = findTopic(topic);
+      if (found.isEmpty() && !KafkaAnswers.pauseBeforeRetry(deadlineNanos)) {
         break;
       }
     }
@@ -347,21 +356,21 @@ public final class TopicProvision {
    * A producer that writes while partitions are being created can get its sequence numbers wrong
    * and lose its batches to the delivery timeout (KAFKA-15591).
    */
-  void awaitLeaders(TopicSpec spec, long end) {
+  void awaitLeaders(TopicSpec spec, long deadlineNanos) {
     Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
     for (int lane = 0; lane < spec.lanes(); lane++) {
       wanted.put(new TopicPartition(spec.topic(), lane), OffsetSpec.latest());
     }
-    String tried = tried("Waiting for leaders", spec);
-    KafkaAnswers.onceKnown(
-        Duration.ofNanos(end - System.nanoTime()),
+    String tried = describeOperation("Waiting for leaders", spec);
+    KafkaAnswers.retryWhileTopicUnknown(
+        Duration.ofNanos(deadlineNanos - System.nanoTime()),
         () -> {
-          Duration left = Duration.ofNanos(Math.max(1, end - System.nanoTime()));
+          Duration left = Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
           return KafkaAnswers.await(admin.get().listOffsets(wanted).all(), left, tried);
         });
   }
 
-  private static String tried(String what, TopicSpec spec) {
+  private static String describeOperation(String what, TopicSpec spec) {
     return "%s for topic %s on Kafka".formatted(what, spec.topic());
   }
 }

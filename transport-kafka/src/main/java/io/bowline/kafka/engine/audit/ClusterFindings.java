@@ -11,11 +11,11 @@ import org.apache.kafka.clients.admin.TopicDescription;
 
 /** Findings about settings of a cluster that affect all its topics. Pure. */
 final class ClusterFindings {
-  private static final String WHERE = "the cluster";
-  private static final String AUTO_CREATE = "auto.create.topics.enable";
-  private static final String ELIGIBLE = "eligible.leader.replicas.version";
-  private static final String TRANSACTION = "transaction.version";
-  private static final int SAFE_TRANSACTIONS = 2;
+  private static final String FINDING_LOCATION = "the cluster";
+  private static final String AUTO_CREATE_SETTING = "auto.create.topics.enable";
+  private static final String ELIGIBLE_LEADERS_FEATURE = "eligible.leader.replicas.version";
+  private static final String TRANSACTION_FEATURE = "transaction.version";
+  private static final int SAFE_TRANSACTION_VERSION = 2;
 
   private final Fact<KafkaSettings> settings;
   private final Fact<Map<String, Short>> features;
@@ -26,17 +26,23 @@ final class ClusterFindings {
   }
 
   /** All findings, including those about the topic of committed offsets. */
-  List<Finding> all(Fact<TopicDescription> commits) {
-    return List.of(autoCreate(), commitsReplicated(commits), eligibleLeaders(), transactions());
+  List<Finding> checkAll(Fact<TopicDescription> commits) {
+    return List.of(
+        checkAutoCreate(),
+        checkCommitsReplicated(commits),
+        checkEligibleLeaders(),
+        checkTransactionVersion());
   }
 
-  private Finding autoCreate() {
-    Check check = Check.warning("auto-create-topics", WHERE);
-    return settings.judge(check, all -> all.judge(check, AUTO_CREATE, on -> autoCreate(check, on)));
+  private Finding checkAutoCreate() {
+    Check check = Check.warning("auto-create-topics", FINDING_LOCATION);
+    return settings.judge(
+        check,
+        all -> all.judgeSetting(check, AUTO_CREATE_SETTING, on -> judgeAutoCreate(check, on)));
   }
 
-  private static Finding autoCreate(Check check, String on) {
-    String read = AUTO_CREATE + " " + on;
+  private static Finding judgeAutoCreate(Check check, String on) {
+    String read = AUTO_CREATE_SETTING + " " + on;
     return Boolean.parseBoolean(on)
         ? check.fail(
             read,
@@ -45,14 +51,14 @@ final class ClusterFindings {
         : check.pass(read, "A send to a topic that does not exist is rejected.");
   }
 
-  private static Finding commitsReplicated(Fact<TopicDescription> commits) {
-    Check check = Check.warning("commits-replicated", WHERE);
+  private static Finding checkCommitsReplicated(Fact<TopicDescription> commits) {
+    Check check = Check.warning("commits-replicated", FINDING_LOCATION);
     return commits.judge(
         check,
         one -> {
-          int replicas = TopicFindings.replicas(one);
+          int replicas = TopicFindings.replicationFactorOf(one);
           String read = "%s has replication factor %d".formatted(one.name(), replicas);
-          return replicas >= TopicFindings.REPLICAS
+          return replicas >= TopicFindings.RECOMMENDED_REPLICAS
               ? check.pass(read, "Committed offsets survive the loss of a broker.")
               : check.fail(
                   read,
@@ -66,26 +72,26 @@ final class ClusterFindings {
    * Checks that the controller knows which replicas outside the in-sync set may become leader
    * (KIP-966).
    */
-  private Finding eligibleLeaders() {
-    return feature(
-        Check.notice("eligible-leader-replicas", WHERE),
-        ELIGIBLE,
+  private Finding checkEligibleLeaders() {
+    return checkFeatureLevel(
+        Check.notice("eligible-leader-replicas", FINDING_LOCATION),
+        ELIGIBLE_LEADERS_FEATURE,
         1,
         "The controller knows which replicas out of sync have all messages.",
         "If the last replica in sync fails, the next leader may lack messages.");
   }
 
-  private Finding transactions() {
-    return feature(
-        Check.notice("transaction-version", WHERE),
-        TRANSACTION,
-        SAFE_TRANSACTIONS,
+  private Finding checkTransactionVersion() {
+    return checkFeatureLevel(
+        Check.notice("transaction-version", FINDING_LOCATION),
+        TRANSACTION_FEATURE,
+        SAFE_TRANSACTION_VERSION,
         "A delayed write cannot end up in a later transaction.",
         "A delayed write can leave a transaction open. Bowline uses none, others may.");
   }
 
   /** Passes if a feature of the cluster has at least the wanted level. */
-  private Finding feature(Check check, String name, int wanted, String good, String bad) {
+  private Finding checkFeatureLevel(Check check, String name, int wanted, String good, String bad) {
     String upgrade = "kafka-features.sh --bootstrap-server … upgrade --feature " + name + "=";
     return features.judge(
         check,

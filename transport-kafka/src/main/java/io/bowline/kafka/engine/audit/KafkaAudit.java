@@ -32,27 +32,27 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
  * DESCRIBE and DESCRIBE_CONFIGS; whatever cannot be read is reported as such.
  */
 public final class KafkaAudit {
-  private static final String COMMITS = "__consumer_offsets";
+  private static final String OFFSETS_TOPIC = "__consumer_offsets";
 
   /**
    * After this time every broker knows a new topic, so a topic that is still missing is an error.
    */
-  private static final Duration NEWS = Duration.ofSeconds(2);
+  private static final Duration TOPIC_PROPAGATION_TIME = Duration.ofSeconds(2);
 
   private final Supplier<Admin> admin;
-  private final Duration patience;
-  private final IntSupplier largestRequest;
+  private final Duration requestTimeout;
+  private final IntSupplier maxRequestBytes;
 
   /**
    * Creates an audit that reads through this admin client.
    *
-   * @param patience the longest wait for one answer
-   * @param largestRequest the limit of our producer, in bytes
+   * @param requestTimeout the longest wait for one answer
+   * @param maxRequestBytes the limit of our producer, in bytes
    */
-  public KafkaAudit(Supplier<Admin> admin, Duration patience, IntSupplier largestRequest) {
+  public KafkaAudit(Supplier<Admin> admin, Duration requestTimeout, IntSupplier maxRequestBytes) {
     this.admin = admin;
-    this.patience = patience;
-    this.largestRequest = largestRequest;
+    this.requestTimeout = requestTimeout;
+    this.maxRequestBytes = maxRequestBytes;
   }
 
   /**
@@ -60,38 +60,41 @@ public final class KafkaAudit {
    *
    * @throws TransportException REFUSED if it does not exist; UNKNOWN if no answer arrived
    */
-  public TopicAudit of(String topic) {
-    Fact<TopicDescription> described = KafkaAnswers.onceKnown(NEWS, () -> described(topic));
-    Fact<KafkaSettings> settings = settings(topic);
+  public TopicAudit auditTopic(String topic) {
+    Fact<TopicDescription> described =
+        KafkaAnswers.retryWhileTopicUnknown(TOPIC_PROPAGATION_TIME, () -> describeTopic(topic));
+    Fact<KafkaSettings> settings = readTopicSettings(topic);
     Fact<Collection<Node>> nodes =
-        asked("the brokers", "DESCRIBE on the cluster", admin.get().describeCluster().nodes());
+        awaitFact("the brokers", "DESCRIBE on the cluster", admin.get().describeCluster().nodes());
     TopicFindings ofTopic = new TopicFindings(topic, described, settings);
-    List<Finding> findings = new ArrayList<>(ofTopic.all(largestRequest.getAsInt()));
-    findings.addAll(new ClusterFindings(brokerSettings(nodes), features()).all(commits()));
-    findings.add(ofTopic.racks(nodes));
+    List<Finding> findings = new ArrayList<>(ofTopic.checkAll(maxRequestBytes.getAsInt()));
+    findings.addAll(
+        new ClusterFindings(readBrokerSettings(nodes), readFeatureLevels())
+            .checkAll(describeOffsetsTopic()));
+    findings.add(ofTopic.checkRacks(nodes));
     Durability durability =
         described
             .value()
             .flatMap(one -> settings.value().map(all -> TopicFindings.durability(one, all)))
             .orElse(Durability.UNVERIFIED);
-    return new TopicAudit(topic, durability, settings.then(TopicFindings::kept), findings);
+    return new TopicAudit(topic, durability, settings.then(TopicFindings::retentionOf), findings);
   }
 
-  private Fact<TopicDescription> described(String topic) {
-    return asked(
+  private Fact<TopicDescription> describeTopic(String topic) {
+    return awaitFact(
             "topic " + topic,
             "DESCRIBE on topic " + topic,
             admin.get().describeTopics(List.of(topic)).allTopicNames())
         .then(all -> Fact.of(Objects.requireNonNull(all.get(topic))));
   }
 
-  private Fact<TopicDescription> commits() {
+  private Fact<TopicDescription> describeOffsetsTopic() {
     try {
-      return described(COMMITS);
+      return describeTopic(OFFSETS_TOPIC);
     } catch (TransportException e) {
       if (e.getCause() instanceof UnknownTopicOrPartitionException) {
         return Fact.unknown(
-            "topic " + COMMITS + " does not exist yet",
+            "topic " + OFFSETS_TOPIC + " does not exist yet",
             "repeat the audit after a group has committed");
       }
       throw e;
@@ -99,46 +102,47 @@ public final class KafkaAudit {
   }
 
   /** The settings of one broker, since they should be the same on all. */
-  private Fact<KafkaSettings> brokerSettings(Fact<Collection<Node>> nodes) {
+  private Fact<KafkaSettings> readBrokerSettings(Fact<Collection<Node>> nodes) {
     return nodes.then(
         all ->
             all.isEmpty()
                 ? Fact.unknown("the cluster named no broker", "repeat the audit")
-                : settings(ConfigResource.Type.BROKER, all.iterator().next().idString()));
+                : readSettings(ConfigResource.Type.BROKER, all.iterator().next().idString()));
   }
 
   /** The settings of a topic that exists. */
-  public Fact<KafkaSettings> settings(String topic) {
-    return KafkaAnswers.onceKnown(patience, () -> settings(ConfigResource.Type.TOPIC, topic));
+  public Fact<KafkaSettings> readTopicSettings(String topic) {
+    return KafkaAnswers.retryWhileTopicUnknown(
+        requestTimeout, () -> readSettings(ConfigResource.Type.TOPIC, topic));
   }
 
-  private Fact<KafkaSettings> settings(ConfigResource.Type type, String name) {
+  private Fact<KafkaSettings> readSettings(ConfigResource.Type type, String name) {
     ConfigResource resource = new ConfigResource(type, name);
     String whose = type == ConfigResource.Type.TOPIC ? "topic " + name : "the cluster";
     Fact<Map<ConfigResource, Config>> answer =
-        asked(
+        awaitFact(
             "the settings of " + whose,
             "DESCRIBE_CONFIGS on " + whose,
             admin.get().describeConfigs(List.of(resource)).all());
     return answer.then(all -> Fact.of(new KafkaSettings(all.get(resource))));
   }
 
-  private Fact<Map<String, Short>> features() {
+  private Fact<Map<String, Short>> readFeatureLevels() {
     Fact<FeatureMetadata> answer =
-        asked(
+        awaitFact(
             "the features",
             "DESCRIBE on the cluster",
             admin.get().describeFeatures().featureMetadata());
-    return answer.then(all -> Fact.of(KafkaSettings.levels(all)));
+    return answer.then(all -> Fact.of(KafkaSettings.featureLevels(all)));
   }
 
-  private <T> Fact<T> asked(String what, String right, KafkaFuture<T> answer) {
+  private <T> Fact<T> awaitFact(String what, String permission, KafkaFuture<T> answer) {
     try {
       return Fact.of(
-          KafkaAnswers.await(answer, patience, "Reading " + what + " for an audit of Kafka"));
+          KafkaAnswers.await(answer, requestTimeout, "Reading " + what + " for an audit of Kafka"));
     } catch (TransportException e) {
       if (e.getCause() instanceof AuthorizationException) {
-        return Fact.unknown("this user may not read " + what, "grant it " + right);
+        return Fact.unknown("this user may not read " + what, "grant it " + permission);
       }
       if (e.getCause() instanceof UnsupportedVersionException) {
         return Fact.unknown("this broker does not report " + what, "use a newer broker");

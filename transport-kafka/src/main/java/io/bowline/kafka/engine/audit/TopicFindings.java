@@ -24,22 +24,22 @@ import org.apache.kafka.common.TopicPartitionInfo;
 
 /** Findings about a topic's replicas and settings. Pure. */
 public final class TopicFindings {
-  public static final int REPLICAS = 3;
-  public static final String MIN_IN_SYNC = "min.insync.replicas";
-  public static final String UNCLEAN = "unclean.leader.election.enable";
-  private static final String CLEANUP = "cleanup.policy";
-  private static final String RETENTION = "retention.ms";
-  private static final Duration SHORT_RETENTION = Duration.ofDays(1);
+  public static final int RECOMMENDED_REPLICAS = 3;
+  public static final String MIN_IN_SYNC_SETTING = "min.insync.replicas";
+  public static final String UNCLEAN_ELECTION_SETTING = "unclean.leader.election.enable";
+  private static final String CLEANUP_POLICY_SETTING = "cleanup.policy";
+  private static final String RETENTION_SETTING = "retention.ms";
+  private static final Duration MIN_SAFE_RETENTION = Duration.ofDays(1);
 
   private final String topic;
-  private final String where;
-  private final Fact<TopicDescription> described;
+  private final String findingLocation;
+  private final Fact<TopicDescription> description;
   private final Fact<KafkaSettings> settings;
 
-  TopicFindings(String topic, Fact<TopicDescription> described, Fact<KafkaSettings> settings) {
+  TopicFindings(String topic, Fact<TopicDescription> description, Fact<KafkaSettings> settings) {
     this.topic = topic;
-    this.where = "topic " + topic;
-    this.described = described;
+    this.findingLocation = "topic " + topic;
+    this.description = description;
     this.settings = settings;
   }
 
@@ -47,13 +47,17 @@ public final class TopicFindings {
   static Durability durability(TopicDescription described, KafkaSettings settings) {
     boolean onDisk = settings.number("flush.messages").orElse(Long.MAX_VALUE) <= 1;
     Durability local = onDisk ? Durability.LOCAL_SYNC : Durability.LOCAL;
-    if (replicas(described) < 2) {
+    if (replicationFactorOf(described) < 2) {
       return local;
     }
     Optional<Boolean> replicated =
         settings
-            .number(MIN_IN_SYNC)
-            .flatMap(least -> settings.text(UNCLEAN).map(on -> least > 1 && !on.equals("true")));
+            .number(MIN_IN_SYNC_SETTING)
+            .flatMap(
+                least ->
+                    settings
+                        .text(UNCLEAN_ELECTION_SETTING)
+                        .map(on -> least > 1 && !on.equals("true")));
     if (replicated.isEmpty()) {
       return Durability.UNVERIFIED;
     }
@@ -62,142 +66,152 @@ public final class TopicFindings {
   }
 
   /** How long messages are kept; unknown if the broker does not report it. */
-  static Fact<Duration> kept(KafkaSettings settings) {
-    if (!settings.text(CLEANUP).orElse("delete").contains("delete")) {
+  static Fact<Duration> retentionOf(KafkaSettings settings) {
+    if (!settings.text(CLEANUP_POLICY_SETTING).orElse("delete").contains("delete")) {
       return Fact.of(TopicAudit.FOR_EVER);
     }
     return settings
-        .number(RETENTION)
+        .number(RETENTION_SETTING)
         .map(millis -> Fact.of(millis < 0 ? TopicAudit.FOR_EVER : Duration.ofMillis(millis)))
         .orElseGet(
             () ->
                 Fact.unknown(
-                    "this broker does not report " + RETENTION, "ask the operator of the broker"));
+                    "this broker does not report " + RETENTION_SETTING,
+                    "ask the operator of the broker"));
   }
 
   /** All findings except those that need the list of brokers. */
-  List<Finding> all(int largestRequest) {
+  List<Finding> checkAll(int maxRequestBytes) {
     return List.of(
-        replicationFactor(),
-        minInSync(),
-        minInSyncLeavesRoom(),
-        unclean(),
-        leaders(),
-        inSync(),
-        cleanup(),
-        retention(),
-        retentionBytes(),
-        largest(largestRequest));
+        checkReplicationFactor(),
+        checkMinInSync(),
+        checkMinInSyncBelowReplicas(),
+        checkUncleanElection(),
+        checkLeaders(),
+        checkReplicasInSync(),
+        checkCleanupPolicy(),
+        checkRetention(),
+        checkRetentionBytes(),
+        checkMaxMessageBytes(maxRequestBytes));
   }
 
-  private Finding judge(Check check, String setting, Function<String, Finding> judgement) {
-    return settings.judge(check, all -> all.judge(check, setting, judgement));
+  private Finding judgeSetting(Check check, String setting, Function<String, Finding> judgement) {
+    return settings.judge(check, all -> all.judgeSetting(check, setting, judgement));
   }
 
-  public static int replicas(TopicDescription described) {
+  public static int replicationFactorOf(TopicDescription described) {
     return described.partitions().stream()
         .mapToInt(partition -> partition.replicas().size())
         .min()
         .orElse(0);
   }
 
-  private String set(String setting, Object value) {
+  private String formatAlterCommand(String setting, Object value) {
     return "kafka-configs.sh --bootstrap-server … --alter --topic %s --add-config %s=%s"
         .formatted(topic, setting, value);
   }
 
-  private Finding replicationFactor() {
-    Check check = Check.critical("replication-factor", where);
-    return described.judge(
+  private Finding checkReplicationFactor() {
+    Check check = Check.critical("replication-factor", findingLocation);
+    return description.judge(
         check,
         one -> {
-          int replicas = replicas(one);
+          int replicas = replicationFactorOf(one);
           String read = "replication factor " + replicas;
-          return replicas >= REPLICAS
+          return replicas >= RECOMMENDED_REPLICAS
               ? check.pass(read, "A broker can fail while another one is restarted.")
               : check.fail(
                   read,
                   replicas == 1
                       ? "There is one copy of each message: it is lost with the broker's disk."
                       : "If one of the two brokers is down, sends wait, or messages have one copy.",
-                  "kafka-reassign-partitions.sh with " + REPLICAS + " brokers for each partition");
+                  "kafka-reassign-partitions.sh with "
+                      + RECOMMENDED_REPLICAS
+                      + " brokers for each partition");
         });
   }
 
-  private Finding minInSync() {
-    Check check = Check.critical("min-insync-replicas", where);
-    return inSyncOfReplicas(check, (least, replicas) -> minInSync(check, least, replicas));
+  private Finding checkMinInSync() {
+    Check check = Check.critical("min-insync-replicas", findingLocation);
+    return judgeMinInSyncAndReplicas(
+        check, (least, replicas) -> judgeMinInSync(check, least, replicas));
   }
 
-  private Finding inSyncOfReplicas(Check check, BiFunction<Integer, Integer, Finding> judgement) {
-    return judge(
+  private Finding judgeMinInSyncAndReplicas(
+      Check check, BiFunction<Integer, Integer, Finding> judgement) {
+    return judgeSetting(
         check,
-        MIN_IN_SYNC,
+        MIN_IN_SYNC_SETTING,
         least ->
-            described.judge(check, one -> judgement.apply(Integer.parseInt(least), replicas(one))));
+            description.judge(
+                check, one -> judgement.apply(Integer.parseInt(least), replicationFactorOf(one))));
   }
 
-  private Finding minInSync(Check check, int least, int replicas) {
-    String read = inSyncOf(least, replicas);
+  private Finding judgeMinInSync(Check check, int least, int replicas) {
+    String read = describeMinInSync(least, replicas);
     if (least < 2) {
       return check.fail(
           read,
           "While the followers lag, a message is confirmed that only the leader has.",
-          set(MIN_IN_SYNC, 2));
+          formatAlterCommand(MIN_IN_SYNC_SETTING, 2));
     }
     return replicas < 2
         ? check.fail(read, "There is one copy, whatever the setting says.", "add replicas")
         : check.pass(read, "At least two brokers have a confirmed message.");
   }
 
-  private static String inSyncOf(int least, int replicas) {
-    return MIN_IN_SYNC + " %d of %d replicas".formatted(least, replicas);
+  private static String describeMinInSync(int least, int replicas) {
+    return MIN_IN_SYNC_SETTING + " %d of %d replicas".formatted(least, replicas);
   }
 
-  private Finding minInSyncLeavesRoom() {
-    Check check = Check.warning("min-insync-below-replicas", where);
-    return inSyncOfReplicas(check, (least, replicas) -> leavesRoom(check, least, replicas));
+  private Finding checkMinInSyncBelowReplicas() {
+    Check check = Check.warning("min-insync-below-replicas", findingLocation);
+    return judgeMinInSyncAndReplicas(
+        check, (least, replicas) -> judgeMinInSyncBelowReplicas(check, least, replicas));
   }
 
-  private Finding leavesRoom(Check check, int least, int replicas) {
-    String read = inSyncOf(least, replicas);
+  private Finding judgeMinInSyncBelowReplicas(Check check, int least, int replicas) {
+    String read = describeMinInSync(least, replicas);
     return least < replicas
         ? check.pass(read, "Sends continue while one broker is down.")
         : check.fail(
             read,
             "As soon as one broker is down, no send is confirmed.",
-            replicas < REPLICAS ? "add replicas" : set(MIN_IN_SYNC, replicas - 1));
+            replicas < RECOMMENDED_REPLICAS
+                ? "add replicas"
+                : formatAlterCommand(MIN_IN_SYNC_SETTING, replicas - 1));
   }
 
-  private Finding unclean() {
-    Check check = Check.critical("unclean-leader-election", where);
-    return judge(
+  private Finding checkUncleanElection() {
+    Check check = Check.critical("unclean-leader-election", findingLocation);
+    return judgeSetting(
         check,
-        UNCLEAN,
+        UNCLEAN_ELECTION_SETTING,
         on -> {
-          String read = UNCLEAN + " " + on;
+          String read = UNCLEAN_ELECTION_SETTING + " " + on;
           return Boolean.parseBoolean(on)
               ? check.fail(
                   read,
                   "A lagging replica can become leader: messages that it does not have are lost.",
-                  set(UNCLEAN, false))
+                  formatAlterCommand(UNCLEAN_ELECTION_SETTING, false))
               : check.pass(read, "Only a replica with all messages can become leader.");
         });
   }
 
-  private static String partitions(TopicDescription one, Predicate<TopicPartitionInfo> which) {
+  private static String formatMatchingPartitions(
+      TopicDescription one, Predicate<TopicPartitionInfo> which) {
     return one.partitions().stream()
         .filter(which)
         .map(partition -> Integer.toString(partition.partition()))
         .collect(Collectors.joining(", "));
   }
 
-  private Finding leaders() {
-    Check check = Check.warning("leaders", where);
-    return described.judge(
+  private Finding checkLeaders() {
+    Check check = Check.warning("leaders", findingLocation);
+    return description.judge(
         check,
         one -> {
-          String without = partitions(one, part -> part.leader() == null);
+          String without = formatMatchingPartitions(one, part -> part.leader() == null);
           return without.isEmpty()
               ? check.pass("each partition has a leader", "All partitions can be written and read.")
               : check.fail(
@@ -207,12 +221,13 @@ public final class TopicFindings {
         });
   }
 
-  private Finding inSync() {
-    Check check = Check.warning("in-sync-replicas", where);
-    return described.judge(
+  private Finding checkReplicasInSync() {
+    Check check = Check.warning("in-sync-replicas", findingLocation);
+    return description.judge(
         check,
         one -> {
-          String behind = partitions(one, part -> part.isr().size() < part.replicas().size());
+          String behind =
+              formatMatchingPartitions(one, part -> part.isr().size() < part.replicas().size());
           return behind.isEmpty()
               ? check.pass("all replicas are in sync", "All replicas have all messages.")
               : check.fail(
@@ -223,31 +238,31 @@ public final class TopicFindings {
         });
   }
 
-  private Finding cleanup() {
-    Check check = Check.critical("cleanup-policy", where);
-    return judge(
+  private Finding checkCleanupPolicy() {
+    Check check = Check.critical("cleanup-policy", findingLocation);
+    return judgeSetting(
         check,
-        CLEANUP,
+        CLEANUP_POLICY_SETTING,
         policy -> {
-          String read = CLEANUP + " " + policy;
+          String read = CLEANUP_POLICY_SETTING + " " + policy;
           return policy.contains("compact")
               ? check.fail(
                   read,
                   "Only the newest message of a key is kept, even if the others are unread.",
-                  set(CLEANUP, "delete"))
+                  formatAlterCommand(CLEANUP_POLICY_SETTING, "delete"))
               : check.pass(read, "Newer messages do not delete older ones of the same key.");
         });
   }
 
-  private Finding retention() {
-    Check check = Check.warning("retention", where);
-    return judge(
+  private Finding checkRetention() {
+    Check check = Check.warning("retention", findingLocation);
+    return judgeSetting(
         check,
-        RETENTION,
+        RETENTION_SETTING,
         value -> {
           long millis = Long.parseLong(value);
-          String read = RETENTION + " " + millis;
-          boolean isLong = millis < 0 || millis >= SHORT_RETENTION.toMillis();
+          String read = RETENTION_SETTING + " " + millis;
+          boolean isLong = millis < 0 || millis >= MIN_SAFE_RETENTION.toMillis();
           return isLong
               ? check.pass(read, "A group can stop for a day without losing messages.")
               : check.fail(
@@ -255,13 +270,13 @@ public final class TopicFindings {
                   "Messages that a group has not read after "
                       + Duration.ofMillis(millis)
                       + " are deleted.",
-                  set(RETENTION, Duration.ofDays(7).toMillis()));
+                  formatAlterCommand(RETENTION_SETTING, Duration.ofDays(7).toMillis()));
         });
   }
 
-  private Finding retentionBytes() {
-    Check check = Check.warning("retention-bytes", where);
-    return judge(
+  private Finding checkRetentionBytes() {
+    Check check = Check.warning("retention-bytes", findingLocation);
+    return judgeSetting(
         check,
         "retention.bytes",
         bytes -> {
@@ -271,40 +286,43 @@ public final class TopicFindings {
               : check.fail(
                   read,
                   "When a partition grows beyond it, the oldest messages are deleted, read or not.",
-                  set("retention.bytes", -1) + ", and monitor the disks");
+                  formatAlterCommand("retention.bytes", -1) + ", and monitor the disks");
         });
   }
 
-  private Finding largest(int ours) {
-    Check check = Check.warning("max-message-bytes", where);
-    return judge(
+  private Finding checkMaxMessageBytes(int maxRequestBytes) {
+    Check check = Check.warning("max-message-bytes", findingLocation);
+    return judgeSetting(
         check,
         "max.message.bytes",
         theirs -> {
           String read =
-              "max.message.bytes %s, the producer's max.request.size %d".formatted(theirs, ours);
-          return Long.parseLong(theirs) >= ours
+              "max.message.bytes %s, the producer's max.request.size %d"
+                  .formatted(theirs, maxRequestBytes);
+          return Long.parseLong(theirs) >= maxRequestBytes
               ? check.pass(read, "The broker accepts every size that the producer accepts.")
               : check.fail(
                   read,
                   "The broker rejects large messages that the producer accepts.",
-                  set("max.message.bytes", ours) + ", or reduce max.request.size");
+                  formatAlterCommand("max.message.bytes", maxRequestBytes)
+                      + ", or reduce max.request.size");
         });
   }
 
   /** Whether each partition survives the loss of a rack. */
-  Finding racks(Fact<Collection<Node>> nodes) {
-    Check check = Check.notice("racks", where);
-    return nodes.judge(check, known -> described.judge(check, one -> racks(check, known, one)));
+  Finding checkRacks(Fact<Collection<Node>> nodes) {
+    Check check = Check.notice("racks", findingLocation);
+    return nodes.judge(
+        check, known -> description.judge(check, one -> judgeRacks(check, known, one)));
   }
 
-  private static Finding racks(Check check, Collection<Node> nodes, TopicDescription one) {
+  private static Finding judgeRacks(Check check, Collection<Node> nodes, TopicDescription one) {
     Map<Integer, String> rackOf = new HashMap<>();
     nodes.stream().filter(Node::hasRack).forEach(node -> rackOf.put(node.id(), node.rack()));
     if (rackOf.isEmpty()) {
       return check.unverifiable("no broker has a rack", "set broker.rack on each broker");
     }
-    String inOne = partitions(one, part -> racks(part, rackOf).size() < 2);
+    String inOne = formatMatchingPartitions(one, part -> racksOfReplicas(part, rackOf).size() < 2);
     return inOne.isEmpty()
         ? check.pass("replicas are in two racks or more", "Messages survive the loss of a rack.")
         : check.fail(
@@ -313,7 +331,8 @@ public final class TopicFindings {
             "kafka-reassign-partitions.sh with brokers of different racks");
   }
 
-  private static Set<String> racks(TopicPartitionInfo partition, Map<Integer, String> rackOf) {
+  private static Set<String> racksOfReplicas(
+      TopicPartitionInfo partition, Map<Integer, String> rackOf) {
     return partition.replicas().stream()
         .filter(node -> rackOf.containsKey(node.id()))
         .map(node -> rackOf.getOrDefault(node.id(), ""))

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.connect;
 
-import static io.bowline.kafka.engine.connect.ConnectionProperties.HANDLER;
-import static io.bowline.kafka.engine.connect.ConnectionProperties.JAAS;
-import static io.bowline.kafka.engine.connect.ConnectionProperties.MECHANISM;
-import static io.bowline.kafka.engine.connect.ConnectionProperties.PROTOCOL;
+import static io.bowline.kafka.engine.connect.ConnectionProperties.JAAS_CONFIG;
+import static io.bowline.kafka.engine.connect.ConnectionProperties.SASL_CALLBACK_HANDLER;
+import static io.bowline.kafka.engine.connect.ConnectionProperties.SASL_MECHANISM;
+import static io.bowline.kafka.engine.connect.ConnectionProperties.SECURITY_PROTOCOL;
 
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Credentials;
@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
  * mechanism must be configured: trying one could reveal the password to the wrong server. Pure.
  */
 final class AddressLogin {
-  private static final String MODULES = "org.apache.kafka.common.security.";
-  private static final Pattern OPTION =
+  private static final String LOGIN_MODULE_PREFIX = "org.apache.kafka.common.security.";
+  private static final Pattern JAAS_OPTION_PATTERN =
       Pattern.compile("(\\w+)\\s*=\\s*[\"']((?:[^\"'\\\\]|\\\\.)*)[\"']");
 
   private AddressLogin() {}
@@ -42,8 +42,10 @@ final class AddressLogin {
     }
     String options =
         " username=\"%s\" password=\"%s\""
-            .formatted(escaped(address.user().orElse("")), escaped(address.password().orElse("")));
-    return withOptions(options, properties);
+            .formatted(
+                escapeJaasValue(address.user().orElse("")),
+                escapeJaasValue(address.password().orElse("")));
+    return toSaslSettings(options, properties);
   }
 
   /**
@@ -52,57 +54,62 @@ final class AddressLogin {
    * @param first the supplier's present answer
    * @throws IllegalArgumentException as {@link #settings(BrokerAddress, Map)}
    */
-  static Map<String, String> supplied(Credentials first, Map<String, String> properties) {
+  static Map<String, String> settingsForSuppliedLogin(
+      Credentials first, Map<String, String> properties) {
     if (first.token().isPresent()) {
       throw new IllegalArgumentException(
           "its credentials have a token, which PLAIN and SCRAM cannot send: supply only user and"
               + " password, or configure OAUTHBEARER with Kafka's own properties");
     }
-    if (properties.containsKey(HANDLER)) {
+    if (properties.containsKey(SASL_CALLBACK_HANDLER)) {
       throw new IllegalArgumentException(
-          "it has a supplier of credentials and the property " + HANDLER + ": use one of them");
+          "it has a supplier of credentials and the property "
+              + SASL_CALLBACK_HANDLER
+              + ": use one of them");
     }
-    return withOptions("", properties);
+    return toSaslSettings("", properties);
   }
 
-  private static Map<String, String> withOptions(String options, Map<String, String> properties) {
-    if (properties.containsKey(JAAS)) {
+  private static Map<String, String> toSaslSettings(
+      String options, Map<String, String> properties) {
+    if (properties.containsKey(JAAS_CONFIG)) {
       throw new IllegalArgumentException(
-          "it has a login and the property " + JAAS + ": use one of them");
+          "it has a login and the property " + JAAS_CONFIG + ": use one of them");
     }
     Map<String, String> settings = new HashMap<>();
-    String protocol = properties.getOrDefault(PROTOCOL, "SASL_SSL");
+    String protocol = properties.getOrDefault(SECURITY_PROTOCOL, "SASL_SSL");
     if (!protocol.startsWith("SASL_")) {
       throw new IllegalArgumentException(
           "it has a login, which "
-              + PROTOCOL
+              + SECURITY_PROTOCOL
               + "="
               + protocol
               + " does not send: use SASL_SSL, or SASL_PLAINTEXT where the network is trusted");
     }
-    settings.put(PROTOCOL, protocol);
-    String mechanism = properties.getOrDefault(MECHANISM, "");
-    settings.put(MECHANISM, mechanism);
-    settings.put(JAAS, MODULES + module(mechanism) + " required" + options + ";");
+    settings.put(SECURITY_PROTOCOL, protocol);
+    String mechanism = properties.getOrDefault(SASL_MECHANISM, "");
+    settings.put(SASL_MECHANISM, mechanism);
+    settings.put(
+        JAAS_CONFIG, LOGIN_MODULE_PREFIX + loginModuleOf(mechanism) + " required" + options + ";");
     return settings;
   }
 
-  private static String module(String mechanism) {
+  private static String loginModuleOf(String mechanism) {
     return switch (mechanism) {
       case "PLAIN" -> "plain.PlainLoginModule";
       case "SCRAM-SHA-256", "SCRAM-SHA-512" -> "scram.ScramLoginModule";
       default ->
           throw new IllegalArgumentException(
               "it has a login, so the property "
-                  + MECHANISM
+                  + SASL_MECHANISM
                   + " must say which kind: SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN; for any other,"
                   + " set "
-                  + JAAS
+                  + JAAS_CONFIG
                   + " and leave the login out");
     };
   }
 
-  private static String escaped(String text) {
+  private static String escapeJaasValue(String text) {
     return text.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
@@ -112,7 +119,7 @@ final class AddressLogin {
    */
   static List<String> secretsIn(String jaas) {
     List<String> secrets = new ArrayList<>();
-    Matcher option = OPTION.matcher(jaas);
+    Matcher option = JAAS_OPTION_PATTERN.matcher(jaas);
     while (option.find()) {
       if (!option.group(1).equals("username")) {
         secrets.add(option.group(2));

@@ -40,23 +40,24 @@ public final class BatchedRequest<K, V> {
     /** As {@link #BACKGROUND}, and at most twice a second, for checks that never end. */
     PERIODIC(8, Duration.ofMillis(500), Duration.ofSeconds(2));
 
-    private final int factor;
-    private final Duration shortest;
+    private final int durationFactor;
+    private final Duration minInterval;
 
     /**
      * After this time the next request is sent even without an answer: a silent broker must not
      * hold up the other keys.
      */
-    public final Duration longest;
+    public final Duration maxInterval;
 
-    Pace(int factor, Duration shortest, Duration longest) {
-      this.factor = factor;
-      this.shortest = shortest;
-      this.longest = longest;
+    Pace(int durationFactor, Duration minInterval, Duration maxInterval) {
+      this.durationFactor = durationFactor;
+      this.minInterval = minInterval;
+      this.maxInterval = maxInterval;
     }
 
-    private long interval(long tookNanos) {
-      return Math.min(longest.toNanos(), Math.max(shortest.toNanos(), factor * tookNanos));
+    private long intervalNanos(long tookNanos) {
+      return Math.min(
+          maxInterval.toNanos(), Math.max(minInterval.toNanos(), durationFactor * tookNanos));
     }
   }
 
@@ -64,15 +65,15 @@ public final class BatchedRequest<K, V> {
   private final Pace pace;
   private final LongSupplier clock;
   private final ObjLongConsumer<Runnable> timer;
-  private Map<K, CompletableFuture<V>> waiting = new HashMap<>();
+  private Map<K, CompletableFuture<V>> unsentLookups = new HashMap<>();
 
-  private long sent;
+  private long lastRequestNumber;
 
   /** The earliest time for the next request. */
-  private long dueAt;
+  private long dueAtNanos;
 
-  /** Whether the timer is set for {@link #dueAt}. */
-  private boolean scheduled;
+  /** Whether the timer is set for {@link #dueAtNanos}. */
+  private boolean timerScheduled;
 
   /**
    * Batches the look-ups that this request answers.
@@ -90,19 +91,19 @@ public final class BatchedRequest<K, V> {
     this.pace = pace;
     this.clock = clock;
     this.timer = timer;
-    this.dueAt = clock.getAsLong();
+    this.dueAtNanos = clock.getAsLong();
   }
 
-  CompletableFuture<V> ask(K key) {
-    return askAll(List.of(key)).apply(key);
+  CompletableFuture<V> lookUp(K key) {
+    return lookUpAll(List.of(key)).apply(key);
   }
 
   /** Returns the answer for each of these keys. Callers share answers, and must not change them. */
-  Function<K, CompletableFuture<V>> askAll(Collection<K> keys) {
+  Function<K, CompletableFuture<V>> lookUpAll(Collection<K> keys) {
     Map<K, CompletableFuture<V>> answers = new HashMap<>();
     synchronized (this) {
       for (K key : keys) {
-        answers.put(key, waiting.computeIfAbsent(key, any -> new CompletableFuture<>()));
+        answers.put(key, unsentLookups.computeIfAbsent(key, any -> new CompletableFuture<>()));
       }
     }
     sendIfDue();
@@ -114,25 +115,25 @@ public final class BatchedRequest<K, V> {
     Runnable onAnswer;
     synchronized (this) {
       long now = clock.getAsLong();
-      if (waiting.isEmpty() || (dueAt - now > 0 && schedule(dueAt - now))) {
+      if (unsentLookups.isEmpty() || (dueAtNanos - now > 0 && tryScheduleSend(dueAtNanos - now))) {
         return;
       }
-      batch = waiting;
-      waiting = new HashMap<>();
-      dueAt = now + pace.longest.toNanos();
-      scheduled = false;
-      long number = ++sent;
-      onAnswer = () -> answered(number, now);
+      batch = unsentLookups;
+      unsentLookups = new HashMap<>();
+      dueAtNanos = now + pace.maxInterval.toNanos();
+      timerScheduled = false;
+      long number = ++lastRequestNumber;
+      onAnswer = () -> onAnswered(number, now);
     }
-    send(batch, onAnswer);
+    sendBatch(batch, onAnswer);
   }
 
   /** Returns false after the transport was closed: the request is then sent, and fails. */
-  private boolean schedule(long nanos) {
+  private boolean tryScheduleSend(long nanos) {
     try {
-      if (!scheduled) {
+      if (!timerScheduled) {
         timer.accept(this::sendIfDue, nanos);
-        scheduled = true;
+        timerScheduled = true;
       }
       return true;
     } catch (RejectedExecutionException closed) {
@@ -141,35 +142,35 @@ public final class BatchedRequest<K, V> {
   }
 
   /** The first answer ends a request: the other keys may be waiting for a broker that is down. */
-  private void send(Map<K, CompletableFuture<V>> batch, Runnable onFirstAnswer) {
+  private void sendBatch(Map<K, CompletableFuture<V>> batch, Runnable onFirstAnswer) {
     var unused =
         CompletableFuture.anyOf(batch.values().toArray(CompletableFuture<?>[]::new))
             .whenComplete((answer, failure) -> onFirstAnswer.run());
     try {
       Function<K, KafkaFuture<V>> answers = request.apply(batch.keySet());
-      batch.forEach((key, answer) -> forward(answers.apply(key), answer));
+      batch.forEach((key, answer) -> forwardResult(answers.apply(key), answer));
     } catch (RuntimeException e) {
       batch.values().forEach(answer -> answer.completeExceptionally(e));
     }
   }
 
-  private static <V> void forward(KafkaFuture<V> from, CompletableFuture<V> to) {
+  private static <V> void forwardResult(KafkaFuture<V> from, CompletableFuture<V> to) {
     var unused =
         from.whenComplete(
             (answer, failure) -> {
               if (failure == null) {
                 to.complete(answer);
               } else {
-                to.completeExceptionally(KafkaAnswers.cause(failure));
+                to.completeExceptionally(KafkaAnswers.unwrapCause(failure));
               }
             });
   }
 
-  private void answered(long number, long sentAt) {
+  private void onAnswered(long number, long sentAt) {
     synchronized (this) {
-      if (number == sent) {
-        dueAt = sentAt + pace.interval(clock.getAsLong() - sentAt);
-        scheduled = false;
+      if (number == lastRequestNumber) {
+        dueAtNanos = sentAt + pace.intervalNanos(clock.getAsLong() - sentAt);
+        timerScheduled = false;
       }
     }
     sendIfDue();

@@ -14,59 +14,60 @@ import org.jspecify.annotations.Nullable;
  * anything, whether a login failed, and how full its buffer is. Thread-safe.
  */
 public final class ClientMetrics {
-  private static final String GROUP = "producer-metrics";
+  private static final String PRODUCER_METRIC_GROUP = "producer-metrics";
 
-  private static final String TOPIC_GROUP = "producer-topic-metrics";
-  private static final String RETRIES = "record-retry-total";
-  private static final Set<String> FAILED_LOGINS =
+  private static final String TOPIC_METRIC_GROUP = "producer-topic-metrics";
+  private static final String RETRY_METRIC = "record-retry-total";
+  private static final Set<String> FAILED_LOGIN_METRICS =
       Set.of("failed-authentication-total", "failed-reauthentication-total");
 
   private final Producer<byte[], byte[]> producer;
   private final @Nullable Metric retries;
-  private final @Nullable Metric available;
-  private final @Nullable Metric total;
-  private final @Nullable Metric closes;
-  private final Count ofCloses = new Count();
-  private final Count ofAll = new Count();
-  private final Map<String, Count> ofTopics = new HashMap<>();
-  private boolean changedBefore;
+  private final @Nullable Metric availableBufferBytes;
+  private final @Nullable Metric totalBufferBytes;
+  private final @Nullable Metric closedConnections;
+  private final Count closeCount = new Count();
+  private final Count retryCount = new Count();
+  private final Map<String, Count> retryCountsByTopic = new HashMap<>();
+  private boolean retriesChangedLastUpdate;
 
   /** The last value read from a counter of the client, and when a change was last noticed. */
   private static final class Count {
-    private double steady;
-    private long steadySince;
+    private double lastValue;
+    private long changedAtNanos;
 
     boolean update(double seen, long now) {
-      boolean changed = seen != steady;
+      boolean changed = seen != lastValue;
       if (changed) {
-        steady = seen;
-        steadySince = now;
+        lastValue = seen;
+        changedAtNanos = now;
       }
       return changed;
     }
 
     boolean hasGrownSince(long time) {
-      return steady > 0 && steadySince - time > 0;
+      return lastValue > 0 && changedAtNanos - time > 0;
     }
 
     boolean mayHaveGrownSince(double seen, long time) {
-      return seen != 0 && (seen != steady || steadySince - time > 0);
+      return seen != 0 && (seen != lastValue || changedAtNanos - time > 0);
     }
   }
 
   public ClientMetrics(Producer<byte[], byte[]> producer, long now) {
     this.producer = producer;
     Map<MetricName, ? extends Metric> all = producer.metrics();
-    retries = find(all, RETRIES);
-    closes = find(all, "connection-close-total");
-    available = find(all, "buffer-available-bytes");
-    total = find(all, "buffer-total-bytes");
+    retries = findMetric(all, RETRY_METRIC);
+    closedConnections = findMetric(all, "connection-close-total");
+    availableBufferBytes = findMetric(all, "buffer-available-bytes");
+    totalBufferBytes = findMetric(all, "buffer-total-bytes");
     update(now);
   }
 
-  private static @Nullable Metric find(Map<MetricName, ? extends Metric> all, String name) {
+  private static @Nullable Metric findMetric(Map<MetricName, ? extends Metric> all, String name) {
     for (Map.Entry<MetricName, ? extends Metric> metric : all.entrySet()) {
-      if (metric.getKey().group().equals(GROUP) && metric.getKey().name().equals(name)) {
+      if (metric.getKey().group().equals(PRODUCER_METRIC_GROUP)
+          && metric.getKey().name().equals(name)) {
         return metric.getValue();
       }
     }
@@ -80,32 +81,32 @@ public final class ClientMetrics {
   public synchronized void update(long now) {
     // The client updates a topic's retry count just after the total, so the topics are read
     // once more after a change.
-    boolean changed = ofAll.update(read(retries), now);
-    if (changed || changedBefore) {
-      retriesOfTopics().forEach((topic, seen) -> count(topic).update(seen, now));
+    boolean changed = retryCount.update(readValue(retries), now);
+    if (changed || retriesChangedLastUpdate) {
+      retriesOfTopics().forEach((topic, seen) -> retryCountOf(topic).update(seen, now));
     }
-    changedBefore = changed;
-    ofCloses.update(read(closes), now);
+    retriesChangedLastUpdate = changed;
+    closeCount.update(readValue(closedConnections), now);
   }
 
   /**
    * Whether the client has closed a connection and repeated a batch since that time, as it does
    * when a request times out. It repeats nothing while it reaches no leader.
    */
-  public synchronized boolean showTimeoutSince(long time) {
-    return ofAll.hasGrownSince(time) && ofCloses.hasGrownSince(time);
+  public synchronized boolean hasTimedOutSince(long time) {
+    return retryCount.hasGrownSince(time) && closeCount.hasGrownSince(time);
   }
 
   /**
    * Whether the client may have retried a batch of a topic since that time; true if unknown. The
    * client counts a retry before it sends it.
    */
-  public synchronized boolean mayHaveTriedAgainSince(String topic, long sentAt) {
-    if (!ofAll.mayHaveGrownSince(read(retries), sentAt)) {
+  public synchronized boolean mayHaveRetriedSince(String topic, long sentAt) {
+    if (!retryCount.mayHaveGrownSince(readValue(retries), sentAt)) {
       return false;
     }
-    double seen = read(retriesOf(topic));
-    return count(topic).mayHaveGrownSince(seen, sentAt);
+    double seen = readValue(retriesOf(topic));
+    return retryCountOf(topic).mayHaveGrownSince(seen, sentAt);
   }
 
   private @Nullable Metric retriesOf(String topic) {
@@ -114,7 +115,7 @@ public final class ClientMetrics {
     }
     Map<String, String> tags = new HashMap<>(retries.metricName().tags());
     tags.put("topic", topic);
-    return producer.metrics().get(new MetricName(RETRIES, TOPIC_GROUP, "", tags));
+    return producer.metrics().get(new MetricName(RETRY_METRIC, TOPIC_METRIC_GROUP, "", tags));
   }
 
   private Map<String, Double> retriesOfTopics() {
@@ -123,40 +124,43 @@ public final class ClientMetrics {
         .metrics()
         .forEach(
             (name, metric) -> {
-              if (name.name().equals(RETRIES) && name.group().equals(TOPIC_GROUP)) {
-                counts.put(name.tags().getOrDefault("topic", ""), read(metric));
+              if (name.name().equals(RETRY_METRIC) && name.group().equals(TOPIC_METRIC_GROUP)) {
+                counts.put(name.tags().getOrDefault("topic", ""), readValue(metric));
               }
             });
     return counts;
   }
 
-  private Count count(String topic) {
-    return ofTopics.computeIfAbsent(topic, first -> new Count());
+  private Count retryCountOf(String topic) {
+    return retryCountsByTopic.computeIfAbsent(topic, first -> new Count());
   }
 
   /** Whether a login or TLS handshake of the client with these metrics has ever failed. */
-  public static boolean showFailedLogin(Map<MetricName, ? extends Metric> all) {
+  public static boolean hasFailedLogin(Map<MetricName, ? extends Metric> all) {
     return all.entrySet().stream()
-        .anyMatch(one -> FAILED_LOGINS.contains(one.getKey().name()) && read(one.getValue()) > 0);
+        .anyMatch(
+            one ->
+                FAILED_LOGIN_METRICS.contains(one.getKey().name())
+                    && readValue(one.getValue()) > 0);
   }
 
   /** How many responses the client with these metrics has received from all brokers. */
-  static double responses(Map<MetricName, ? extends Metric> all) {
+  static double countResponses(Map<MetricName, ? extends Metric> all) {
     return all.entrySet().stream()
         .filter(one -> one.getKey().name().equals("response-total"))
         .filter(one -> !one.getKey().tags().containsKey("node-id"))
-        .mapToDouble(one -> read(one.getValue()))
+        .mapToDouble(one -> readValue(one.getValue()))
         .sum();
   }
 
   /** Whether this part of the buffer is free; true if unknown. */
-  public boolean hasRoom(double part) {
-    double free = read(available);
-    double all = read(total);
-    return !(free < all * part);
+  public boolean hasFreeBuffer(double fraction) {
+    double free = readValue(availableBufferBytes);
+    double all = readValue(totalBufferBytes);
+    return !(free < all * fraction);
   }
 
-  private static double read(@Nullable Metric metric) {
+  private static double readValue(@Nullable Metric metric) {
     return metric != null && metric.metricValue() instanceof Double value ? value : Double.NaN;
   }
 }

@@ -16,7 +16,7 @@ import org.apache.kafka.clients.CommonClientConfigs;
  * class path than the one Bowline was built with.
  */
 public final class ClientVersion {
-  private static final Pattern NUMBERS = Pattern.compile("(\\d+)\\.(\\d+)(?:\\.(\\d+))?.*");
+  private static final Pattern VERSION_PATTERN = Pattern.compile("(\\d+)\\.(\\d+)(?:\\.(\\d+))?.*");
 
   private ClientVersion() {}
 
@@ -26,7 +26,7 @@ public final class ClientVersion {
    * @throws TransportException REFUSED if this version can write messages to a wrong topic
    */
   public static void check(BrokerAddress address) {
-    String version = found();
+    String version = readFromClassPath();
     if (!isSafe(version)) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -39,7 +39,7 @@ public final class ClientVersion {
   }
 
   /** The version that the client's jar contains; {@code unknown} if it was repackaged without. */
-  static String found() {
+  static String readFromClassPath() {
     Properties about = new Properties();
     try (InputStream file =
         CommonClientConfigs.class.getResourceAsStream("/kafka/kafka-version.properties")) {
@@ -57,7 +57,7 @@ public final class ClientVersion {
    * since 3.9.2, 4.0.2, 4.1.2 and 4.2.0. A version without numbers is assumed to be later.
    */
   static boolean isSafe(String version) {
-    Matcher numbers = NUMBERS.matcher(version);
+    Matcher numbers = VERSION_PATTERN.matcher(version);
     if (!numbers.matches()) {
       return true;
     }

@@ -14,17 +14,17 @@ public final class ConnectionLog implements BrokerEvents {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionLog.class);
 
   private final BrokerAddress address;
-  private final BrokerEvents next;
+  private final BrokerEvents delegate;
   private final OncePerMinute warnings = new OncePerMinute();
 
-  public ConnectionLog(BrokerAddress address, BrokerEvents next) {
+  public ConnectionLog(BrokerAddress address, BrokerEvents delegate) {
     this.address = address;
-    this.next = next;
+    this.delegate = delegate;
   }
 
   @Override
   public void lost(String connection, String why) {
-    next.lost(connection, why);
+    delegate.lost(connection, why);
     if (warnings.allows("lost")) {
       LOG.warn(
           "Lost the connection to {} for {}, reconnecting: {}. Check the network, and that the"
@@ -37,16 +37,16 @@ public final class ConnectionLog implements BrokerEvents {
 
   @Override
   public void restored(String connection) {
-    next.restored(connection);
+    delegate.restored(connection);
   }
 
   @Override
   public void blocked(String cause, String why) {
-    next.blocked(cause, why);
+    delegate.blocked(cause, why);
   }
 
   @Override
   public void unblocked(String cause) {
-    next.unblocked(cause);
+    delegate.unblocked(cause);
   }
 }

@@ -17,17 +17,17 @@ import java.util.regex.Pattern;
  * are {@link IllegalArgumentException}s with the reason as a clause.
  */
 final class ConnectionProperties {
-  static final String PROTOCOL = "security.protocol";
-  static final String MECHANISM = "sasl.mechanism";
-  static final String JAAS = "sasl.jaas.config";
-  static final String HANDLER = "sasl.client.callback.handler.class";
-  static final String MALFORMED_JAAS =
-      JAAS
+  static final String SECURITY_PROTOCOL = "security.protocol";
+  static final String SASL_MECHANISM = "sasl.mechanism";
+  static final String JAAS_CONFIG = "sasl.jaas.config";
+  static final String SASL_CALLBACK_HANDLER = "sasl.client.callback.handler.class";
+  static final String MALFORMED_JAAS_MESSAGE =
+      JAAS_CONFIG
           + " is malformed; expected <login module> required username=\"…\" password=\"…\"; with"
           + " straight quotes, and a backslash before a quote in a value";
 
-  private static final String SERVERS = "bootstrap.servers";
-  private static final List<String> WITH_PASSWORD =
+  private static final String BOOTSTRAP_SERVERS = "bootstrap.servers";
+  private static final List<String> PASSWORD_MECHANISMS =
       List.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512");
 
   /**
@@ -40,7 +40,8 @@ final class ConnectionProperties {
    * Matches a JAAS configuration that is empty or ends with a semicolon, which a comment may
    * follow.
    */
-  private static final Pattern ENDED = Pattern.compile("(?s)|.*;\\s*(?://[^\"']*|/\\*.*\\*/)?");
+  private static final Pattern TERMINATED_JAAS =
+      Pattern.compile("(?s)|.*;\\s*(?://[^\"']*|/\\*.*\\*/)?");
 
   /**
    * Matches a quoted value or a blank. Text copied from a web page has no-break spaces, which are
@@ -55,55 +56,58 @@ final class ConnectionProperties {
    * Returns the user's security, SASL and TLS properties in the form that the client needs, and
    * always the bootstrap servers.
    */
-  static Map<String, String> cleaned(BrokerAddress address, Map<String, String> user) {
-    Map<String, String> clean = TypedText.values(user);
+  static Map<String, String> normalize(BrokerAddress address, Map<String, String> user) {
+    Map<String, String> clean = TypedText.cleanValues(user);
     clean.keySet().removeIf(name -> !name.matches("(security|sasl|ssl)\\..*"));
-    clean.computeIfPresent(PROTOCOL, (name, value) -> value.toUpperCase(Locale.ROOT));
+    clean.computeIfPresent(SECURITY_PROTOCOL, (name, value) -> value.toUpperCase(Locale.ROOT));
     clean.computeIfPresent(
-        MECHANISM,
+        SASL_MECHANISM,
         (name, value) ->
             value.matches(STANDARD_MECHANISMS) ? value.toUpperCase(Locale.ROOT) : value);
-    clean.computeIfPresent(JAAS, (name, value) -> jaas(value));
-    clean.put(SERVERS, String.join(",", servers(address, user.getOrDefault(SERVERS, ""))));
+    clean.computeIfPresent(JAAS_CONFIG, (name, value) -> normalizeJaas(value));
+    clean.put(
+        BOOTSTRAP_SERVERS,
+        String.join(",", mergeServers(address, user.getOrDefault(BOOTSTRAP_SERVERS, ""))));
     return clean;
   }
 
-  private static String jaas(String typed) {
-    String text = QUOTED_OR_BLANK.matcher(typed).replaceAll(ConnectionProperties::plainBlank);
-    return ENDED.matcher(text).matches() ? text : text + ";";
+  private static String normalizeJaas(String typed) {
+    String text =
+        QUOTED_OR_BLANK.matcher(typed).replaceAll(ConnectionProperties::replaceUnquotedBlank);
+    return TERMINATED_JAAS.matcher(text).matches() ? text : text + ";";
   }
 
-  private static String plainBlank(MatchResult found) {
+  private static String replaceUnquotedBlank(MatchResult found) {
     return found.group(1) == null ? " " : "$1";
   }
 
   /** The hosts of the address and of the property. A shared host shows that it is one cluster. */
-  private static Set<String> servers(BrokerAddress address, String property) {
+  private static Set<String> mergeServers(BrokerAddress address, String property) {
     Set<String> servers = new LinkedHashSet<>(address.hosts(SafeSettings.DEFAULT_PORT));
     if (property.isBlank()) {
       return servers;
     }
-    List<String> listed = listed(property);
+    List<String> listed = parseServers(property);
     List<String> named = servers.stream().map(host -> host.toLowerCase(Locale.ROOT)).toList();
     if (Collections.disjoint(listed, named)) {
       throw new IllegalArgumentException(
           "property %s names other hosts, %s, so the properties may be those of another cluster. Write one of these hosts in the address, or remove the property"
-              .formatted(SERVERS, String.join(",", listed)));
+              .formatted(BOOTSTRAP_SERVERS, String.join(",", listed)));
     }
     servers.addAll(listed);
     return servers;
   }
 
   /** Kafka's client allows, and ignores, a listener's name before each host. */
-  private static List<String> listed(String property) {
+  private static List<String> parseServers(String property) {
     try {
       String hosts =
-          TypedText.value(property).replaceAll("\\w+://|,$", "").toLowerCase(Locale.ROOT);
+          TypedText.cleanValue(property).replaceAll("\\w+://|,$", "").toLowerCase(Locale.ROOT);
       return BrokerAddress.parse("kafka://" + hosts).hosts(SafeSettings.DEFAULT_PORT);
     } catch (IllegalArgumentException malformed) {
       throw new IllegalArgumentException(
           "property "
-              + SERVERS
+              + BOOTSTRAP_SERVERS
               + " is not a list such as host:9092,host:9092. Correct or remove it",
           malformed);
     }
@@ -111,24 +115,24 @@ final class ConnectionProperties {
 
   /** Refuses a login that cannot work, and for which the client would only report a timeout. */
   static void checkLogin(Map<String, String> clean) {
-    if (!clean.getOrDefault(PROTOCOL, "").startsWith("SASL_")) {
+    if (!clean.getOrDefault(SECURITY_PROTOCOL, "").startsWith("SASL_")) {
       return;
     }
-    String jaas = clean.getOrDefault(JAAS, "");
+    String jaas = clean.getOrDefault(JAAS_CONFIG, "");
     if (jaas.isEmpty()
         && clean.containsKey("sasl.username")
         && System.getProperty("java.security.auth.login.config") == null) {
       throw new IllegalArgumentException(
           "sasl.username is a property of librdkafka. Use your provider's properties for Java, with"
               + " "
-              + JAAS);
+              + JAAS_CONFIG);
     }
     if (jaas.matches("(?s)org\\.apache\\.kafka\\.\\S+\\.(Plain|Scram)LoginModule\\s.*")
-        && !WITH_PASSWORD.contains(clean.getOrDefault(MECHANISM, ""))
-        && !clean.containsKey(HANDLER)) {
+        && !PASSWORD_MECHANISMS.contains(clean.getOrDefault(SASL_MECHANISM, ""))
+        && !clean.containsKey(SASL_CALLBACK_HANDLER)) {
       throw new IllegalArgumentException(
           "%s has a password, so the property %s must be one of %s"
-              .formatted(JAAS, MECHANISM, WITH_PASSWORD));
+              .formatted(JAAS_CONFIG, SASL_MECHANISM, PASSWORD_MECHANISMS));
     }
   }
 }

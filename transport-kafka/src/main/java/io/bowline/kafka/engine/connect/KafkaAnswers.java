@@ -18,29 +18,29 @@ import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Waits for answers of Kafka's admin client. */
 public final class KafkaAnswers {
-  private static final long ASK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private KafkaAnswers() {}
 
   /**
    * Waits for an answer.
    *
-   * @param tried the operation and its target, for error messages
+   * @param operation the operation and its target, for error messages
    * @throws TransportException by the table of verdicts; UNKNOWN if the time is over or the thread
    *     was interrupted, whose flag is set then
    */
-  public static <T> T await(Future<T> answer, Duration atMost, String tried) {
+  public static <T> T await(Future<T> answer, Duration atMost, String operation) {
     try {
       return answer.get(Math.max(0, atMost.toNanos()), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause();
-      throw KafkaVerdicts.exception(Moment.ASKED, tried, cause == null ? e : cause);
+      throw KafkaVerdicts.toTransportException(Moment.ASKED, operation, cause == null ? e : cause);
     } catch (TimeoutException e) {
-      throw KafkaVerdicts.exception(Moment.ASKED, tried, e);
+      throw KafkaVerdicts.toTransportException(Moment.ASKED, operation, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TransportException(
-          Verdict.UNKNOWN, tried + " was cut short by an interrupt of this thread.", e);
+          Verdict.UNKNOWN, operation + " was cut short by an interrupt of this thread.", e);
     }
   }
 
@@ -49,19 +49,20 @@ public final class KafkaAnswers {
    * missing: each request may go to another broker, and some learn about a new topic later than
    * others.
    */
-  public static <T> T onceKnown(Duration atMost, Supplier<T> question) {
-    return repeated(UnknownTopicOrPartitionException.class::isInstance, atMost, question);
+  public static <T> T retryWhileTopicUnknown(Duration atMost, Supplier<T> question) {
+    return retryWhile(UnknownTopicOrPartitionException.class::isInstance, atMost, question);
   }
 
   /** Waits for an answer, and repeats the request while it fails for a transient cause. */
-  public static <T> T repeated(Predicate<Throwable> passes, Duration atMost, Supplier<T> question) {
+  public static <T> T retryWhile(
+      Predicate<Throwable> isTransient, Duration atMost, Supplier<T> question) {
     long end = System.nanoTime() + atMost.toNanos();
     while (true) {
       try {
         return question.get();
       } catch (TransportException e) {
         Throwable cause = e.getCause();
-        if (cause == null || !passes.test(cause) || !waitABit(end)) {
+        if (cause == null || !isTransient.test(cause) || !pauseBeforeRetry(end)) {
           throw e;
         }
       }
@@ -86,14 +87,14 @@ public final class KafkaAnswers {
   }
 
   /** The cause of a failure that {@link KafkaFuture#whenComplete} was called with. */
-  public static Throwable cause(Throwable failure) {
+  public static Throwable unwrapCause(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof CompletionException && cause != null ? cause : failure;
   }
 
   /** Pauses briefly, and returns whether there is time for another request. */
-  public static boolean waitABit(long end) {
-    LockSupport.parkNanos(ASK_AGAIN_NANOS);
-    return System.nanoTime() < end && !Thread.currentThread().isInterrupted();
+  public static boolean pauseBeforeRetry(long deadlineNanos) {
+    LockSupport.parkNanos(RETRY_DELAY_NANOS);
+    return System.nanoTime() < deadlineNanos && !Thread.currentThread().isInterrupted();
   }
 }

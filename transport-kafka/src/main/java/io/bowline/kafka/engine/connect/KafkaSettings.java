@@ -40,7 +40,7 @@ public final class KafkaSettings {
    * not report every setting, so that it cannot be verified. That is at most a warning, so that it
    * stops no service whose owner could not change the setting.
    */
-  public Finding judge(Check check, String name, Function<String, Finding> judgement) {
+  public Finding judgeSetting(Check check, String name, Function<String, Finding> judgement) {
     Check unreported =
         check.severity() == Severity.CRITICAL ? Check.warning(check.name(), check.where()) : check;
     return text(name)
@@ -53,7 +53,7 @@ public final class KafkaSettings {
   }
 
   /** The finalized feature levels. */
-  public static Map<String, Short> levels(FeatureMetadata features) {
+  public static Map<String, Short> featureLevels(FeatureMetadata features) {
     Map<String, Short> levels = new HashMap<>();
     features
         .finalizedFeatures()

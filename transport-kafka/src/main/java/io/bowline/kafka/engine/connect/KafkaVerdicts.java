@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * docs/reference/brokers.md}, which a test compares with this.
  */
 public final class KafkaVerdicts {
-  public static final String MAY_BE_STORED =
+  public static final String MAY_BE_STORED_ADVICE =
       "It may be stored and may still appear: send it again under the same id, and expect a"
           + " duplicate";
 
@@ -54,70 +54,71 @@ public final class KafkaVerdicts {
      */
     POLLED("poll");
 
-    private final String words;
+    private final String documentedName;
 
-    Moment(String words) {
-      this.words = words;
+    Moment(String documentedName) {
+      this.documentedName = documentedName;
     }
 
-    String words() {
-      return words;
+    String documentedName() {
+      return documentedName;
     }
   }
 
   /**
    * One row of the table of verdicts.
    *
-   * @param words part of the message, if the class alone is not specific enough; then it must be
-   *     exactly this class
-   * @param why the evidence
+   * @param messagePart part of the message, if the class alone is not specific enough; then it must
+   *     be exactly this class
+   * @param evidence the evidence
    * @param advice what to do
-   * @param ofMessage whether it is a refusal for a fault of the message itself
+   * @param isMessageFault whether it is a refusal for a fault of the message itself
    */
   record Row(
       Moment moment,
-      Class<? extends Throwable> seen,
-      @Nullable String words,
+      Class<? extends Throwable> exceptionType,
+      @Nullable String messagePart,
       Verdict verdict,
-      String why,
+      String evidence,
       String advice,
-      boolean ofMessage) {
+      boolean isMessageFault) {
 
     Row(
         Moment moment,
-        Class<? extends Throwable> seen,
-        @Nullable String words,
+        Class<? extends Throwable> exceptionType,
+        @Nullable String messagePart,
         Verdict verdict,
-        String why,
+        String evidence,
         String advice) {
-      this(moment, seen, words, verdict, why, advice, false);
+      this(moment, exceptionType, messagePart, verdict, evidence, advice, false);
     }
 
-    boolean fits(Moment when, Throwable what) {
-      if (moment != when || !seen.isInstance(what)) {
+    boolean matches(Moment when, Throwable what) {
+      if (moment != when || !exceptionType.isInstance(what)) {
         return false;
       }
-      return words == null
-          || (what.getClass() == seen && String.valueOf(what.getMessage()).contains(words));
+      return messagePart == null
+          || (what.getClass() == exceptionType
+              && String.valueOf(what.getMessage()).contains(messagePart));
     }
 
     /** This row, only for an exception whose message contains these words. */
-    Row saying(String text) {
-      return new Row(moment, seen, text, verdict, why, advice, ofMessage);
+    Row withMessagePart(String text) {
+      return new Row(moment, exceptionType, text, verdict, evidence, advice, isMessageFault);
     }
 
     /** This row, as a fault of the message itself. */
-    Row ownFault() {
-      return new Row(moment, seen, words, verdict, why, advice, true);
+    Row asMessageFault() {
+      return new Row(moment, exceptionType, messagePart, verdict, evidence, advice, true);
     }
   }
 
   static final List<Row> TABLE =
       Stream.of(
-              SendVerdicts.BEFORE,
-              SendVerdicts.ANSWERED,
-              RequestVerdicts.ASKED,
-              RequestVerdicts.POLLED)
+              SendVerdicts.HAND_OVER_ROWS,
+              SendVerdicts.CALLBACK_ROWS,
+              RequestVerdicts.ADMIN_ROWS,
+              RequestVerdicts.POLL_ROWS)
           .flatMap(List::stream)
           .toList();
 
@@ -125,7 +126,7 @@ public final class KafkaVerdicts {
    * After these exceptions a producer never stores anything again, or not in order: it is closed,
    * and its sends in flight are UNKNOWN.
    */
-  static final List<Class<? extends Throwable>> ENDS_PRODUCER =
+  static final List<Class<? extends Throwable>> FATAL_PRODUCER_ERRORS =
       List.of(
           ProducerFencedException.class,
           InvalidProducerEpochException.class,
@@ -138,30 +139,31 @@ public final class KafkaVerdicts {
   private KafkaVerdicts() {}
 
   /** The exception to throw: the operation, the failure, what to do, and the verdict. */
-  public static TransportException exception(Moment moment, String tried, Throwable seen) {
-    Row row = find(moment, seen);
+  public static TransportException toTransportException(
+      Moment moment, String operation, Throwable seen) {
+    Row row = findRow(moment, seen);
     String advice = MissingPermission.advice(moment, seen, row.advice);
-    String text = tried + " failed: " + words(seen) + ". " + advice + ".";
-    return row.ofMessage
+    String text = operation + " failed: " + describeFailure(seen) + ". " + advice + ".";
+    return row.isMessageFault
         ? TransportException.ofMessage(text, seen)
         : new TransportException(row.verdict, text, seen);
   }
 
   /** Whether a subscription can never work again after this exception. */
   public static boolean endsSubscription(Throwable seen) {
-    return TABLE.stream().anyMatch(row -> row.fits(Moment.POLLED, seen));
+    return TABLE.stream().anyMatch(row -> row.matches(Moment.POLLED, seen));
   }
 
   /** Whether the producer has to be closed. */
   public static boolean endsProducer(Throwable seen) {
-    return ENDS_PRODUCER.stream().anyMatch(kind -> kind.isInstance(seen));
+    return FATAL_PRODUCER_ERRORS.stream().anyMatch(kind -> kind.isInstance(seen));
   }
 
   /**
    * Whether another producer would fail likewise: the login is refused, or a permission is missing.
    */
-  public static boolean isLasting(Throwable seen) {
-    return endsProducer(seen) && find(Moment.FIRST_ANSWER, seen).verdict == Verdict.REFUSED;
+  public static boolean isPermanentRefusal(Throwable seen) {
+    return endsProducer(seen) && findRow(Moment.FIRST_ANSWER, seen).verdict == Verdict.REFUSED;
   }
 
   /**
@@ -173,9 +175,9 @@ public final class KafkaVerdicts {
         && String.valueOf(seen.getMessage()).contains("Cannot change principals");
   }
 
-  private static Row find(Moment moment, Throwable seen) {
+  private static Row findRow(Moment moment, Throwable seen) {
     return TABLE.stream()
-        .filter(row -> row.fits(moment, seen) && !isChangeOfUser(seen))
+        .filter(row -> row.matches(moment, seen) && !isChangeOfUser(seen))
         .findFirst()
         .orElseGet(
             () ->
@@ -190,19 +192,21 @@ public final class KafkaVerdicts {
 
   private static String adviceWhenUnsure(Moment moment) {
     return switch (moment) {
-      case HANDING_OVER, FIRST_ANSWER, LATER_ANSWER -> MAY_BE_STORED;
+      case HANDING_OVER, FIRST_ANSWER, LATER_ANSWER -> MAY_BE_STORED_ADVICE;
       case ASKED -> "Check that the brokers run and can be reached, and try again";
       case POLLED -> "Subscribe again";
     };
   }
 
-  private static String words(Throwable seen) {
+  private static String describeFailure(Throwable seen) {
     Throwable root = seen instanceof AuthenticationException ? Causes.root(seen) : seen;
     // The client's own message is only "SSL handshake failed".
-    return root == seen ? named(seen) : named(seen) + " (" + named(root) + ")";
+    return root == seen
+        ? formatException(seen)
+        : formatException(seen) + " (" + formatException(root) + ")";
   }
 
-  private static String named(Throwable seen) {
+  private static String formatException(Throwable seen) {
     return seen.getClass().getSimpleName()
         + (seen.getMessage() == null ? "" : ": " + seen.getMessage().replaceFirst("\\.$", ""));
   }

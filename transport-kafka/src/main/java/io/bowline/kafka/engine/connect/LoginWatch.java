@@ -23,60 +23,61 @@ public final class LoginWatch {
   /**
    * How long an answer may be missing before the broker is queried, and the interval of queries.
    */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long QUERY_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private static final Duration LONGEST_ANSWER = Duration.ofNanos(PATIENCE_NANOS);
+  private static final Duration QUERY_TIMEOUT = Duration.ofNanos(QUERY_INTERVAL_NANOS);
 
   /** The pause after a failed query: 100 ms. */
-  private static final long AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  private final Supplier<KafkaFuture<?>> question;
-  private final AtomicBoolean asking = new AtomicBoolean();
-  private long lastAsked = System.nanoTime() - PATIENCE_NANOS;
+  private final Supplier<KafkaFuture<?>> brokerQuery;
+  private final AtomicBoolean queryInFlight = new AtomicBoolean();
+  private long lastQueryNanos = System.nanoTime() - QUERY_INTERVAL_NANOS;
 
   /**
    * Creates a watch that checks the login with this request.
    *
-   * @param question a short request to the broker, over another connection with the same login
+   * @param brokerQuery a short request to the broker, over another connection with the same login
    */
-  public LoginWatch(Supplier<KafkaFuture<?>> question) {
-    this.question = question;
+  public LoginWatch(Supplier<KafkaFuture<?>> brokerQuery) {
+    this.brokerQuery = brokerQuery;
   }
 
   /**
    * Queries the broker if it is time.
    *
-   * @param oldest how long the oldest send has been in flight, in nanoseconds
+   * @param oldestSendAgeNanos how long the oldest send has been in flight, in nanoseconds
    * @param onTrouble receives the failure
    */
-  public void checkIfDue(long oldest, long now, Consumer<Throwable> onTrouble) {
-    boolean due = oldest > PATIENCE_NANOS && now - lastAsked >= PATIENCE_NANOS;
-    if (!due || !asking.compareAndSet(false, true)) {
+  public void checkIfDue(long oldestSendAgeNanos, long now, Consumer<Throwable> onTrouble) {
+    boolean due =
+        oldestSendAgeNanos > QUERY_INTERVAL_NANOS && now - lastQueryNanos >= QUERY_INTERVAL_NANOS;
+    if (!due || !queryInFlight.compareAndSet(false, true)) {
       return;
     }
-    lastAsked = now;
+    lastQueryNanos = now;
     var unused =
-        question
+        brokerQuery
             .get()
             .whenComplete(
                 (answer, trouble) -> {
-                  asking.set(false);
+                  queryInFlight.set(false);
                   if (trouble != null) {
-                    onTrouble.accept(KafkaAnswers.cause(trouble));
+                    onTrouble.accept(KafkaAnswers.unwrapCause(trouble));
                   }
                 });
   }
 
   /** Waits until the broker answers, even with a refusal, or until this is cancelled. */
-  public void awaitAnswer(BooleanSupplier unwanted) {
-    while (!unwanted.getAsBoolean() && !answers()) {
-      LockSupport.parkNanos(AGAIN_NANOS);
+  public void awaitAnswer(BooleanSupplier cancelled) {
+    while (!cancelled.getAsBoolean() && !tryQueryBroker()) {
+      LockSupport.parkNanos(RETRY_DELAY_NANOS);
     }
   }
 
-  private boolean answers() {
+  private boolean tryQueryBroker() {
     try {
-      KafkaAnswers.await(question.get(), LONGEST_ANSWER, "Asking for the brokers");
+      KafkaAnswers.await(brokerQuery.get(), QUERY_TIMEOUT, "Asking for the brokers");
       return true;
     } catch (TransportException e) {
       return e.verdict() == Verdict.REFUSED || Thread.currentThread().isInterrupted();

@@ -51,7 +51,7 @@ public final class Lookups {
   private record OfGroup(String group, TopicPartition partition) {}
 
   private final SharedAdmin admin;
-  private final int millis;
+  private final int timeoutMillis;
   private final Pace pace;
   private final BatchedRequest<String, String> clusterId;
   private final BatchedRequest<String, TopicDescription> topics;
@@ -68,19 +68,19 @@ public final class Lookups {
    */
   public Lookups(SharedAdmin admin, Duration timeout, Pace pace) {
     this.admin = admin;
-    this.millis = SafeSettings.millis(timeout);
+    this.timeoutMillis = SafeSettings.toPositiveMillis(timeout);
     this.pace = pace;
-    clusterId = batched(one -> any -> askForClusterId());
-    topics = batched(this::askForTopics);
-    settings = batched(this::askForSettings);
-    commits = batched(this::askForCommits);
-    allCommits = batched(this::askForAllCommits);
+    clusterId = createBatchedRequest(one -> any -> askForClusterId());
+    topics = createBatchedRequest(this::askForTopics);
+    settings = createBatchedRequest(this::askForSettings);
+    commits = createBatchedRequest(this::askForCommits);
+    allCommits = createBatchedRequest(this::askForAllCommits);
     for (Offset which : Offset.values()) {
-      offsets.put(which, batched(partitions -> askForOffsets(which, partitions)));
+      offsets.put(which, createBatchedRequest(partitions -> askForOffsets(which, partitions)));
     }
   }
 
-  private <K, V> BatchedRequest<K, V> batched(
+  private <K, V> BatchedRequest<K, V> createBatchedRequest(
       Function<Set<K>, Function<K, KafkaFuture<V>>> request) {
     return new BatchedRequest<>(
         keys -> request.apply(keys).andThen(answer -> answer.thenApply(admin::noteAnswer)),
@@ -90,37 +90,40 @@ public final class Lookups {
   }
 
   public CompletableFuture<String> clusterId() {
-    return clusterId.ask("cluster");
+    return clusterId.lookUp("cluster");
   }
 
   private KafkaFuture<String> askForClusterId() {
-    return admin.get().describeCluster(new DescribeClusterOptions().timeoutMs(millis)).clusterId();
+    return admin
+        .get()
+        .describeCluster(new DescribeClusterOptions().timeoutMs(timeoutMillis))
+        .clusterId();
   }
 
   public CompletableFuture<TopicDescription> topic(String name) {
-    return topics.ask(name);
+    return topics.lookUp(name);
   }
 
   private Function<String, KafkaFuture<TopicDescription>> askForTopics(Set<String> names) {
-    DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(millis);
-    return each(admin.get().describeTopics(names, options).topicNameValues());
+    DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs(timeoutMillis);
+    return toLookupFunction(admin.get().describeTopics(names, options).topicNameValues());
   }
 
   /** Looks up the settings of a topic, which needs the permission DESCRIBE_CONFIGS. */
   public CompletableFuture<KafkaSettings> settings(String topic) {
     return settings
-        .ask(new ConfigResource(ConfigResource.Type.TOPIC, topic))
+        .lookUp(new ConfigResource(ConfigResource.Type.TOPIC, topic))
         .thenApply(KafkaSettings::new);
   }
 
   private Function<ConfigResource, KafkaFuture<Config>> askForSettings(Set<ConfigResource> owners) {
-    DescribeConfigsOptions options = new DescribeConfigsOptions().timeoutMs(millis);
-    return each(admin.get().describeConfigs(owners, options).values());
+    DescribeConfigsOptions options = new DescribeConfigsOptions().timeoutMs(timeoutMillis);
+    return toLookupFunction(admin.get().describeConfigs(owners, options).values());
   }
 
   public Function<TopicPartition, CompletableFuture<ListOffsetsResultInfo>> offsets(
       Offset which, Collection<TopicPartition> partitions) {
-    return Objects.requireNonNull(offsets.get(which)).askAll(partitions);
+    return Objects.requireNonNull(offsets.get(which)).lookUpAll(partitions);
   }
 
   private Function<TopicPartition, KafkaFuture<ListOffsetsResultInfo>> askForOffsets(
@@ -132,7 +135,7 @@ public final class Lookups {
         which == Offset.STABLE_END
             ? IsolationLevel.READ_COMMITTED
             : IsolationLevel.READ_UNCOMMITTED;
-    ListOffsetsOptions options = new ListOffsetsOptions(isolation).timeoutMs(millis);
+    ListOffsetsOptions options = new ListOffsetsOptions(isolation).timeoutMs(timeoutMillis);
     return admin.get().listOffsets(wanted, options)::partitionResult;
   }
 
@@ -143,7 +146,7 @@ public final class Lookups {
   public Function<TopicPartition, CompletableFuture<Optional<OffsetAndMetadata>>> commits(
       String group, Collection<TopicPartition> partitions) {
     Function<TopicPartition, OfGroup> key = partition -> new OfGroup(group, partition);
-    return key.andThen(commits.askAll(partitions.stream().map(key).toList()));
+    return key.andThen(commits.lookUpAll(partitions.stream().map(key).toList()));
   }
 
   private Function<OfGroup, KafkaFuture<Optional<OffsetAndMetadata>>> askForCommits(
@@ -155,16 +158,17 @@ public final class Lookups {
     byGroup.forEach(
         (group, some) ->
             wanted.put(group, new ListConsumerGroupOffsetsSpec().topicPartitions(some)));
-    var options = new ListConsumerGroupOffsetsOptions().requireStable(true).timeoutMs(millis);
+    var options =
+        new ListConsumerGroupOffsetsOptions().requireStable(true).timeoutMs(timeoutMillis);
     ListConsumerGroupOffsetsResult result = admin.get().listConsumerGroupOffsets(wanted, options);
     return key ->
         result
             .partitionsToOffsetAndMetadata(key.group)
-            .thenApply(all -> commit(all, key.partition));
+            .thenApply(all -> extractCommit(all, key.partition));
   }
 
   /** The client maps a partition without a commit to null, and omits one with an error. */
-  private static Optional<OffsetAndMetadata> commit(
+  private static Optional<OffsetAndMetadata> extractCommit(
       Map<TopicPartition, OffsetAndMetadata> all, TopicPartition partition) {
     if (!all.containsKey(partition)) {
       throw new KafkaException("The coordinator returned an error for the commit of " + partition);
@@ -174,18 +178,18 @@ public final class Lookups {
 
   /** The commits of a group for all topics. */
   public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> allCommits(String group) {
-    return allCommits.ask(group);
+    return allCommits.lookUp(group);
   }
 
   private Function<String, KafkaFuture<Map<TopicPartition, OffsetAndMetadata>>> askForAllCommits(
       Set<String> groups) {
     Map<String, ListConsumerGroupOffsetsSpec> wanted = new HashMap<>();
     groups.forEach(group -> wanted.put(group, new ListConsumerGroupOffsetsSpec()));
-    var options = new ListConsumerGroupOffsetsOptions().timeoutMs(millis);
+    var options = new ListConsumerGroupOffsetsOptions().timeoutMs(timeoutMillis);
     return admin.get().listConsumerGroupOffsets(wanted, options)::partitionsToOffsetAndMetadata;
   }
 
-  private static <K, V> Function<K, V> each(Map<K, V> answers) {
+  private static <K, V> Function<K, V> toLookupFunction(Map<K, V> answers) {
     return key -> Objects.requireNonNull(answers.get(key));
   }
 }

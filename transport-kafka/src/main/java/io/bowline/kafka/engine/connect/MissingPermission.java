@@ -9,7 +9,7 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 
 /** Which permission to grant after a refusal: Kafka names the resource, but not the operation. */
 final class MissingPermission {
-  private static final String GRANT =
+  private static final String GRANT_ADVICE_FORMAT =
       "Grant the user of this client the operation %s on %s: kafka-acls.sh --add --allow-principal"
           + " User:… --operation %s %s";
 
@@ -21,21 +21,22 @@ final class MissingPermission {
    */
   static String advice(Moment moment, Throwable seen, String usual) {
     if (seen instanceof GroupAuthorizationException group && group.groupId() != null) {
-      return grant("Read", "group " + group.groupId(), "--group " + group.groupId());
+      return formatGrantAdvice("Read", "group " + group.groupId(), "--group " + group.groupId());
     }
     if (seen instanceof TopicAuthorizationException topics
         && !topics.unauthorizedTopics().isEmpty()) {
       List<String> names = topics.unauthorizedTopics().stream().sorted().toList();
       String topic = String.join(", ", names);
-      return grant(ofTopic(moment), "topic " + topic, "--topic " + String.join(" --topic ", names));
+      return formatGrantAdvice(
+          topicOperationAt(moment), "topic " + topic, "--topic " + String.join(" --topic ", names));
     }
     if (seen instanceof ClusterAuthorizationException && moment == Moment.ASKED) {
-      return grant("Create", "the cluster", "--cluster");
+      return formatGrantAdvice("Create", "the cluster", "--cluster");
     }
     return usual;
   }
 
-  private static String ofTopic(Moment moment) {
+  private static String topicOperationAt(Moment moment) {
     return switch (moment) {
       case HANDING_OVER, FIRST_ANSWER, LATER_ANSWER -> "Write";
       case ASKED -> "Describe";
@@ -43,7 +44,7 @@ final class MissingPermission {
     };
   }
 
-  private static String grant(String operation, String resource, String option) {
-    return GRANT.formatted(operation, resource, operation, option);
+  private static String formatGrantAdvice(String operation, String resource, String option) {
+    return GRANT_ADVICE_FORMAT.formatted(operation, resource, operation, option);
   }
 }

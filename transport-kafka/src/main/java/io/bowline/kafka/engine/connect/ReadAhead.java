@@ -18,36 +18,36 @@ public final class ReadAhead {
   /** The default of {@code fetch.max.wait.ms}: a lane that is resumed may wait so long. */
   public static final Duration FETCH_WAIT = Duration.ofMillis(350);
 
-  private static final int LEAST_PARTITION_BYTES = 128 << 10;
+  private static final int MIN_PARTITION_BYTES = 128 << 10;
 
   /** The client's default of {@code max.partition.fetch.bytes}. */
-  private static final int MOST_PARTITION_BYTES = 1 << 20;
+  private static final int MAX_PARTITION_BYTES = 1 << 20;
 
   /** The number of units that all memory bounds of a subscription add up to. */
-  private static final int UNITS = 8;
+  private static final int TOTAL_UNITS = 8;
 
   private final int lanes;
   private final long fetchBytes;
-  private final boolean intercepted;
-  private final boolean shrinks;
-  private long unit;
+  private final boolean hasInterceptors;
+  private final boolean canShrink;
+  private long unitBytes;
 
   /**
    * @param lanes of the topic when it was subscribed
    * @param fetchBytes the unit of requests, and normally the smallest unit of the other bounds
-   * @param intercepted whether interceptors of the client see the records of each poll
+   * @param hasInterceptors whether interceptors of the client see the records of each poll
    * @param raised whether the user has asked for larger requests
    */
-  ReadAhead(int lanes, long fetchBytes, boolean intercepted, boolean raised) {
-    this.shrinks = !intercepted && !raised;
+  ReadAhead(int lanes, long fetchBytes, boolean hasInterceptors, boolean raised) {
+    this.canShrink = !hasInterceptors && !raised;
     this.lanes = lanes;
     this.fetchBytes = fetchBytes;
-    this.intercepted = intercepted;
-    this.unit = fetchBytes;
+    this.hasInterceptors = hasInterceptors;
+    this.unitBytes = fetchBytes;
   }
 
   /** The bounds of a subscription that always has this many bytes. */
-  public static ReadAhead atLeast(long bytes, int lanes) {
+  public static ReadAhead forGuaranteedBytes(long bytes, int lanes) {
     return new ReadAhead(lanes, Math.min(FETCH_BYTES, bytes), false, false);
   }
 
@@ -58,7 +58,7 @@ public final class ReadAhead {
    *     Otherwise it keeps room for whole responses, even beyond those bytes.
    */
   public void resize(long bytes, boolean slow) {
-    unit = Math.max(slow && shrinks ? 1 : fetchBytes, bytes / UNITS);
+    unitBytes = Math.max(slow && canShrink ? 1 : fetchBytes, bytes / TOTAL_UNITS);
   }
 
   public int lanes() {
@@ -72,7 +72,7 @@ public final class ReadAhead {
   /** The default of {@code max.partition.fetch.bytes}: all lanes together get two units. */
   int partitionBytes() {
     return (int)
-        Math.max(LEAST_PARTITION_BYTES, Math.min(MOST_PARTITION_BYTES, 2 * fetchBytes / lanes));
+        Math.max(MIN_PARTITION_BYTES, Math.min(MAX_PARTITION_BYTES, 2 * fetchBytes / lanes));
   }
 
   /**
@@ -89,37 +89,37 @@ public final class ReadAhead {
    * The memory that the lanes with fetched records share equally. A lane is paused at its share.
    */
   public long sharedBytes() {
-    return unit;
+    return unitBytes;
   }
 
   /**
    * The memory limit for fetched records: one poll of the client can take a lane beyond its share.
    */
-  public long mostBytes() {
-    return 3 * unit;
+  public long maxFetchedBytes() {
+    return 3 * unitBytes;
   }
 
   /**
    * The limit for the record values of one poll. There is none with an interceptor, which must see
    * each value whole.
    */
-  public long pollBytes() {
-    return intercepted ? Long.MAX_VALUE : mostBytes();
+  public long maxPollBytes() {
+    return hasInterceptors ? Long.MAX_VALUE : maxFetchedBytes();
   }
 
   /**
    * How many records of 1 MiB fit into the read-ahead memory. This bounds a poll that keeps every
    * value.
    */
-  int largeRecords() {
-    return (int) Math.max(1, (UNITS * fetchBytes) >> 20);
+  int maxLargeRecords() {
+    return (int) Math.max(1, (TOTAL_UNITS * fetchBytes) >> 20);
   }
 
   /**
    * The memory limit for responses that the client keeps for paused lanes, besides the one that
    * paused them. Negative if there is no room even for that.
    */
-  public long clientBytes() {
-    return 3 * unit < fetchBytes ? -1 : 3 * unit;
+  public long maxClientBufferBytes() {
+    return 3 * unitBytes < fetchBytes ? -1 : 3 * unitBytes;
   }
 }

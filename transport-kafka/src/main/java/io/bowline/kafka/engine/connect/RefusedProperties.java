@@ -12,61 +12,61 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** Kafka's own properties that would break a promise of Bowline, each with the reason. */
 final class RefusedProperties {
   private static final int MAX_IN_FLIGHT = 5;
-  private static final String BYTES =
+  private static final String BYTES_ONLY_REASON =
       "Bowline writes and reads bytes, so that no message can fail to decode in a poll";
 
   private static final Map<String, Rule> RULES =
       Map.ofEntries(
-          only(
+          allowOnly(
               "acks",
               Set.of("all", "-1"),
               "a message is confirmed only once all in-sync replicas have it (acks=all)"),
-          only(
+          allowOnly(
               "enable.idempotence",
               Set.of("true"),
               "without it retries of the client store messages twice and out of order"),
-          rule(
+          allowIf(
               "max.in.flight.requests.per.connection",
               value -> isAtMost(value, MAX_IN_FLIGHT),
               "the broker keeps the order of at most 5 requests in flight"),
-          never(
+          refuseAlways(
               "delivery.timeout.ms", "Bowline ends sends itself: set its confirm timeout instead"),
-          never(
+          refuseAlways(
               "max.block.ms",
               "a send never waits for the broker, so Bowline keeps this at a second or less"),
-          rule(
+          allowIf(
               "retries",
               value -> !value.equals("0"),
               "an idempotent producer must retry by itself; the confirm timeout limits it"),
-          never("transactional.id", "Bowline does not use Kafka's transactions"),
-          bytes("key.serializer", ByteArraySerializer.class),
-          bytes("value.serializer", ByteArraySerializer.class),
-          bytes("key.deserializer", ByteArrayDeserializer.class),
-          bytes("value.deserializer", ByteArrayDeserializer.class),
-          only(
+          refuseAlways("transactional.id", "Bowline does not use Kafka's transactions"),
+          allowOnlyClass("key.serializer", ByteArraySerializer.class),
+          allowOnlyClass("value.serializer", ByteArraySerializer.class),
+          allowOnlyClass("key.deserializer", ByteArrayDeserializer.class),
+          allowOnlyClass("value.deserializer", ByteArrayDeserializer.class),
+          allowOnly(
               "enable.auto.commit",
               Set.of("false"),
               "it acknowledges messages that were not processed"),
-          only(
+          allowOnly(
               "auto.offset.reset",
               Set.of("none"),
               "any reset skips or repeats messages silently; Bowline starts a new group with the"
                   + " oldest message, unless its consumer has fromNewest() or from(time), and"
                   + " reports lost positions"),
-          only(
+          allowOnly(
               "allow.auto.create.topics",
               Set.of("false"),
               "a topic created by accident has the broker's default durability; use"
                   + " admin().ensure(…)"),
-          never("group.id", "name the group when you subscribe"),
-          never(
+          refuseAlways("group.id", "name the group when you subscribe"),
+          refuseAlways(
               "group.instance.id",
               "all subscriptions of a transport would share it and fence each other"),
-          only(
+          allowOnly(
               "check.crcs",
               Set.of("true"),
               "without it a damaged message is handed to your code as if it were sound"),
-          never("bootstrap.controllers", "Bowline talks to brokers, not to controllers"));
+          refuseAlways("bootstrap.controllers", "Bowline talks to brokers, not to controllers"));
 
   private record Rule(Predicate<String> allowed, String reason) {}
 
@@ -89,19 +89,21 @@ final class RefusedProperties {
     return RULES.keySet();
   }
 
-  private static Map.Entry<String, Rule> never(String name, String reason) {
-    return rule(name, value -> false, reason);
+  private static Map.Entry<String, Rule> refuseAlways(String name, String reason) {
+    return allowIf(name, value -> false, reason);
   }
 
-  private static Map.Entry<String, Rule> bytes(String name, Class<?> own) {
-    return rule(name, own.getName()::equalsIgnoreCase, BYTES);
+  private static Map.Entry<String, Rule> allowOnlyClass(String name, Class<?> own) {
+    return allowIf(name, own.getName()::equalsIgnoreCase, BYTES_ONLY_REASON);
   }
 
-  private static Map.Entry<String, Rule> only(String name, Set<String> allowed, String reason) {
-    return rule(name, allowed::contains, reason);
+  private static Map.Entry<String, Rule> allowOnly(
+      String name, Set<String> allowed, String reason) {
+    return allowIf(name, allowed::contains, reason);
   }
 
-  private static Map.Entry<String, Rule> rule(String name, Predicate<String> allowed, String why) {
+  private static Map.Entry<String, Rule> allowIf(
+      String name, Predicate<String> allowed, String why) {
     return Map.entry(name, new Rule(allowed, why));
   }
 

@@ -19,56 +19,58 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /** The verdicts for admin requests and subscriptions. */
 final class RequestVerdicts {
-  private static final String SAID = "the broker said so";
-  private static final String BROKEN = "the client's own state";
+  private static final String BROKER_EVIDENCE = "the broker said so";
+  private static final String CLIENT_STATE_EVIDENCE = "the client's own state";
 
-  static final List<Row> ASKED =
+  static final List<Row> ADMIN_ROWS =
       List.of(
-          asked(
+          adminRefusalRow(
               UnknownTopicOrPartitionException.class,
               "Check its name, or create it: bowline.create-topics=always or bowline.topics in"
                   + " Spring Boot, bowline ensure ADDRESS TOPIC, or"
                   + " admin().ensure(TopicSpec.of(topic))"),
-          asked(InvalidTopicException.class, SendVerdicts.NAME),
-          asked(AuthenticationException.class, SendVerdicts.LOGIN),
-          asked(AuthorizationException.class, SendVerdicts.RIGHTS),
-          asked(
+          adminRefusalRow(InvalidTopicException.class, SendVerdicts.TOPIC_NAME_ADVICE),
+          adminRefusalRow(AuthenticationException.class, SendVerdicts.LOGIN_ADVICE),
+          adminRefusalRow(AuthorizationException.class, SendVerdicts.PERMISSION_ADVICE),
+          adminRefusalRow(
               PolicyViolationException.class,
               "A policy of the broker forbids it: ask who runs the broker"),
-          asked(InvalidPartitionsException.class, "Ask for another number of lanes"),
-          asked(
+          adminRefusalRow(InvalidPartitionsException.class, "Ask for another number of lanes"),
+          adminRefusalRow(
               InvalidReplicationFactorException.class,
               "Fewer brokers are alive than the topic needs replicas: start them first"),
-          asked(UnsupportedVersionException.class, "The broker is too old for this client"));
+          adminRefusalRow(
+              UnsupportedVersionException.class, "The broker is too old for this client"));
 
-  static final List<Row> POLLED =
+  static final List<Row> POLL_ROWS =
       List.of(
-          polled(AuthenticationException.class, SendVerdicts.LOGIN),
-          polled(AuthorizationException.class, SendVerdicts.RIGHTS),
-          polled(InvalidTopicException.class, "Use a valid topic name"),
-          polled(InvalidGroupIdException.class, "Use another group"),
-          polled(
+          pollRefusalRow(AuthenticationException.class, SendVerdicts.LOGIN_ADVICE),
+          pollRefusalRow(AuthorizationException.class, SendVerdicts.PERMISSION_ADVICE),
+          pollRefusalRow(InvalidTopicException.class, "Use a valid topic name"),
+          pollRefusalRow(InvalidGroupIdException.class, "Use another group"),
+          pollRefusalRow(
               InconsistentGroupProtocolException.class,
               "Members of this group share lanes in another way: set group.protocol or"
                   + " partition.assignment.strategy to theirs, or use another group"),
-          polled(FencedInstanceIdException.class, "Another member took its place"),
-          polled(
+          pollRefusalRow(FencedInstanceIdException.class, "Another member took its place"),
+          pollRefusalRow(
               UnsupportedVersionException.class,
               "The broker is too old for this client or this group.protocol"),
-          broken(IllegalStateException.class, "The client is closed or broken: subscribe again"),
-          broken(IllegalArgumentException.class, "The client is broken: subscribe again"));
+          brokenClientRow(
+              IllegalStateException.class, "The client is closed or broken: subscribe again"),
+          brokenClientRow(IllegalArgumentException.class, "The client is broken: subscribe again"));
 
   private RequestVerdicts() {}
 
-  private static Row asked(Class<? extends Throwable> seen, String advice) {
-    return new Row(Moment.ASKED, seen, null, Verdict.REFUSED, SAID, advice);
+  private static Row adminRefusalRow(Class<? extends Throwable> seen, String advice) {
+    return new Row(Moment.ASKED, seen, null, Verdict.REFUSED, BROKER_EVIDENCE, advice);
   }
 
-  private static Row polled(Class<? extends Throwable> seen, String advice) {
-    return new Row(Moment.POLLED, seen, null, Verdict.REFUSED, SAID, advice);
+  private static Row pollRefusalRow(Class<? extends Throwable> seen, String advice) {
+    return new Row(Moment.POLLED, seen, null, Verdict.REFUSED, BROKER_EVIDENCE, advice);
   }
 
-  private static Row broken(Class<? extends Throwable> seen, String advice) {
-    return new Row(Moment.POLLED, seen, null, Verdict.UNKNOWN, BROKEN, advice);
+  private static Row brokenClientRow(Class<? extends Throwable> seen, String advice) {
+    return new Row(Moment.POLLED, seen, null, Verdict.UNKNOWN, CLIENT_STATE_EVIDENCE, advice);
   }
 }

@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class SafeSettings {
   /** The longest interval at which producers ask for the partitions of a topic. */
-  public static final Duration LONGEST_CHECK_INTERVAL = Duration.ofSeconds(30);
+  public static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(30);
 
-  static final Duration SHORTEST_CHECK_INTERVAL = Duration.ofMillis(100);
+  static final Duration MIN_CHECK_INTERVAL = Duration.ofMillis(100);
 
   public static final int DEFAULT_PORT = 9092;
   private static final Logger LOG = LoggerFactory.getLogger(SafeSettings.class);
@@ -49,14 +49,14 @@ public final class SafeSettings {
   /** How long a send may block its caller, for room in the buffer or for the topic's partitions. */
   private static final Duration MAX_BLOCK = Duration.ofMillis(100);
 
-  private static final String METADATA_AGE = "metadata.max.age.ms";
+  private static final String METADATA_AGE_SETTING = "metadata.max.age.ms";
   private static final Duration CONSUMER_METADATA_AGE = Duration.ofSeconds(5);
 
   /**
    * Caps the default request timeout, so that another broker can be reached within the confirm
    * timeout.
    */
-  private static final Duration MAX_REQUEST = Duration.ofSeconds(10);
+  private static final Duration MAX_REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
   private static final int MAX_POLL_RECORDS = 500;
 
@@ -79,7 +79,7 @@ public final class SafeSettings {
   private static final int MAX_REQUEST_SIZE = 1 << 20;
 
   /** The largest copy before compression: below a broker's {@code socket.request.max.bytes}. */
-  public static final int LARGEST_COPY_BYTES = 64 << 20;
+  public static final int MAX_COPY_BYTES = 64 << 20;
 
   /**
    * Room for what a copy of a message, such as a dead letter, has besides the body of its original.
@@ -87,19 +87,19 @@ public final class SafeSettings {
   public static final int COPY_HEADROOM_BYTES = 64 << 10;
 
   private final TransportConfig config;
-  private final Map<String, String> user;
+  private final Map<String, String> userProperties;
 
   /**
    * The settings of the plug-ins that give each new connection the current certificates and
    * credentials.
    */
-  private final Map<String, Object> plugIns = new HashMap<>();
+  private final Map<String, Object> plugInSettings = new HashMap<>();
 
-  private SafeSettings(TransportConfig config, Map<String, String> user) {
+  private SafeSettings(TransportConfig config, Map<String, String> userProperties) {
     this.config = config;
-    this.user = user;
-    plugIns.putAll(TlsFiles.settings(user));
-    config.credentials().map(SuppliedLogin::settings).ifPresent(plugIns::putAll);
+    this.userProperties = userProperties;
+    plugInSettings.putAll(TlsFiles.settings(userProperties));
+    config.credentials().map(SuppliedLogin::settings).ifPresent(plugInSettings::putAll);
   }
 
   /**
@@ -110,20 +110,21 @@ public final class SafeSettings {
    */
   public static SafeSettings of(TransportConfig config) {
     if (!config.address().path().isEmpty()) {
-      throw refused(config, "a kafka:// address has no path: remove what follows the hosts");
+      throw openFailure(config, "a kafka:// address has no path: remove what follows the hosts");
     }
     Map<String, String> user = new TreeMap<>(config.address().query());
     user.putAll(config.properties());
     refuseUnsafe(config, user);
     try {
-      user.putAll(ConnectionProperties.cleaned(config.address(), user));
+      user.putAll(ConnectionProperties.normalize(config.address(), user));
       user.putAll(AddressLogin.settings(config.address(), user));
       config
           .credentials()
-          .ifPresent(login -> user.putAll(AddressLogin.supplied(login.get(), user)));
+          .ifPresent(
+              login -> user.putAll(AddressLogin.settingsForSuppliedLogin(login.get(), user)));
       ConnectionProperties.checkLogin(user);
     } catch (IllegalArgumentException e) {
-      throw refused(config, e.getMessage());
+      throw openFailure(config, e.getMessage());
     }
     user.keySet().forEach(SafeSettings::warnIfUnknown);
     return new SafeSettings(config, Map.copyOf(user));
@@ -148,7 +149,7 @@ public final class SafeSettings {
                                 + why)));
     if (!unsafe.isEmpty()) {
       String remedy = unsafe.size() == 1 ? "the property" : "these properties";
-      throw refused(config, String.join("; ", unsafe) + ". Remove " + remedy);
+      throw openFailure(config, String.join("; ", unsafe) + ". Remove " + remedy);
     }
   }
 
@@ -171,37 +172,38 @@ public final class SafeSettings {
         || AdminClientConfig.configNames().contains(name);
   }
 
-  private static TransportException refused(TransportConfig config, @Nullable String why) {
+  private static TransportException openFailure(TransportConfig config, @Nullable String why) {
     return new TransportException(
         Verdict.REFUSED, "Cannot open " + config.address() + ", " + why + ".");
   }
 
-  public Map<String, Object> producer() {
-    Map<String, Object> settings = common(ProducerConfig.configNames());
+  public Map<String, Object> forProducer() {
+    Map<String, Object> settings = commonSettings(ProducerConfig.configNames());
     Duration confirm = config.confirmTimeout();
     Duration block = Durations.min(MAX_BLOCK, confirm.dividedBy(10));
     Duration delivery = confirm.minus(block);
     // A linger delays callers that wait for each receipt, and pipelined sends fill batches without
     // it.
     settings.putIfAbsent("linger.ms", 0);
-    Duration room = delivery.minus(span(settings, "linger.ms").orElse(Duration.ZERO));
+    Duration room = delivery.minus(parseDuration(settings, "linger.ms").orElse(Duration.ZERO));
     if (room.toMillis() < 1) {
-      throw refused(
+      throw openFailure(
           config,
           "linger.ms leaves no time to send within the confirm timeout of %s. Lower it, or raise"
                   .formatted(confirm)
               + " the confirm timeout");
     }
     settings.putIfAbsent(
-        "request.timeout.ms", millis(Durations.min(MAX_REQUEST, delivery.dividedBy(2))));
-    if (span(settings, "request.timeout.ms").orElse(room).compareTo(room) > 0) {
+        "request.timeout.ms",
+        toPositiveMillis(Durations.min(MAX_REQUEST_TIMEOUT, delivery.dividedBy(2))));
+    if (parseDuration(settings, "request.timeout.ms").orElse(room).compareTo(room) > 0) {
       // The request timeout is capped, or a dead connection would outlast the sends that wait
       // for it.
-      settings.put("request.timeout.ms", millis(room));
+      settings.put("request.timeout.ms", toPositiveMillis(room));
     }
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
-    settings.put("max.block.ms", millis(block));
+    settings.put("max.block.ms", toPositiveMillis(block));
     // KafkaSender enforces the deadlines: the client's timeout would count the time behind
     // earlier messages.
     settings.put("delivery.timeout.ms", Integer.MAX_VALUE);
@@ -212,18 +214,18 @@ public final class SafeSettings {
 
   /** Whether the user has left the size of batches, and what bounds it, to Bowline. */
   public boolean allowsBatchesOf(int bytes) {
-    return !user.containsKey("batch.size")
-        && !user.containsKey("buffer.memory")
-        && largestRequest() >= bytes;
+    return !userProperties.containsKey("batch.size")
+        && !userProperties.containsKey("buffer.memory")
+        && maxRequestBytes() >= bytes;
   }
 
   /**
    * The settings of the producer with this number among those that send the runs of outbox relays.
    */
-  public Map<String, Object> runs(int number) {
-    Map<String, Object> settings = producer();
+  public Map<String, Object> forRunProducer(int number) {
+    Map<String, Object> settings = forProducer();
     settings.put("max.in.flight.requests.per.connection", 1);
-    if (!user.containsKey("linger.ms")) {
+    if (!userProperties.containsKey("linger.ms")) {
       settings.put("linger.ms", 1); // else a run's first message is sent alone
     }
     settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + number);
@@ -234,9 +236,9 @@ public final class SafeSettings {
    * The settings of a producer for large copies. The client compares its limits with the
    * uncompressed size.
    */
-  public Map<String, Object> compressing(String codec) {
-    Map<String, Object> settings = producer();
-    int largest = Math.max(LARGEST_COPY_BYTES, largestRequest());
+  public Map<String, Object> forCompressingProducer(String codec) {
+    Map<String, Object> settings = forProducer();
+    int largest = Math.max(MAX_COPY_BYTES, maxRequestBytes());
     settings.put("compression.type", codec);
     settings.put("compression.gzip.level", Deflater.BEST_COMPRESSION);
     settings.put("max.request.size", largest);
@@ -247,8 +249,8 @@ public final class SafeSettings {
   }
 
   /** The producer's {@code max.request.size}. */
-  public int largestRequest() {
-    Object size = producer().getOrDefault("max.request.size", MAX_REQUEST_SIZE);
+  public int maxRequestBytes() {
+    Object size = forProducer().getOrDefault("max.request.size", MAX_REQUEST_SIZE);
     return Integer.parseInt(size.toString().trim());
   }
 
@@ -256,10 +258,12 @@ public final class SafeSettings {
    * Adapts the read-ahead bounds to the user's settings: they grow with a larger {@code
    * fetch.max.bytes}.
    */
-  public ReadAhead readAhead(ReadAhead usual) {
+  public ReadAhead adjustReadAhead(ReadAhead usual) {
     long bytes = usual.fetchBytes();
     try {
-      bytes = Math.max(bytes, Long.parseLong(user.getOrDefault("fetch.max.bytes", "0").trim()));
+      bytes =
+          Math.max(
+              bytes, Long.parseLong(userProperties.getOrDefault("fetch.max.bytes", "0").trim()));
     } catch (NumberFormatException e) {
       LOG.debug("fetch.max.bytes is not a number, which the client reports");
     }
@@ -268,48 +272,49 @@ public final class SafeSettings {
 
   /** How long a group keeps a member without heartbeats. Both protocols default to 45 s. */
   public Duration sessionTimeout() {
-    return span(user, "session.timeout.ms").orElse(Duration.ofSeconds(45));
+    return parseDuration(userProperties, "session.timeout.ms").orElse(Duration.ofSeconds(45));
   }
 
   private boolean hasInterceptors() {
-    return !user.getOrDefault("interceptor.classes", "").isBlank();
+    return !userProperties.getOrDefault("interceptor.classes", "").isBlank();
   }
 
   /** The settings of a consumer of a topic with this many lanes. */
-  public Map<String, Object> consumer(SubscriptionSpec spec, int lanes) {
-    return consumer(spec, ReadAhead.atLeast(ReadAhead.FETCH_BYTES, lanes));
+  public Map<String, Object> forConsumer(SubscriptionSpec spec, int lanes) {
+    return forConsumer(spec, ReadAhead.forGuaranteedBytes(ReadAhead.FETCH_BYTES, lanes));
   }
 
   /**
    * The settings of a consumer whose fetches fit into these bounds, unless the user has set their
    * size.
    */
-  public Map<String, Object> consumer(SubscriptionSpec spec, ReadAhead bounds) {
-    boolean stalls = ClientVersion.fetchesIdleLanesAlone(ClientVersion.found());
+  public Map<String, Object> forConsumer(SubscriptionSpec spec, ReadAhead bounds) {
+    boolean stalls = ClientVersion.fetchesIdleLanesAlone(ClientVersion.readFromClassPath());
     Map<String, Object> settings =
-        consumer(spec, bounds, stalls ? SHORT_FETCH_WAIT : ReadAhead.FETCH_WAIT);
-    if (!user.containsKey("fetch.max.bytes") && !user.containsKey("max.partition.fetch.bytes")) {
+        forConsumer(spec, bounds, stalls ? SHORT_FETCH_WAIT : ReadAhead.FETCH_WAIT);
+    if (!userProperties.containsKey("fetch.max.bytes")
+        && !userProperties.containsKey("max.partition.fetch.bytes")) {
       settings.put("fetch.max.bytes", bounds.responseBytes());
     }
     return settings;
   }
 
-  private Map<String, Object> consumer(
+  private Map<String, Object> forConsumer(
       SubscriptionSpec spec, ReadAhead bounds, Duration fetchWait) {
-    Map<String, Object> settings = common(ConsumerConfig.configNames());
+    Map<String, Object> settings = commonSettings(ConsumerConfig.configNames());
     settings.putIfAbsent("fetch.max.bytes", (int) bounds.fetchBytes());
     // The group's leader notices new partitions only when its metadata expires; the client's
     // default is 5 min.
-    settings.putIfAbsent(METADATA_AGE, millis(CONSUMER_METADATA_AGE));
+    settings.putIfAbsent(METADATA_AGE_SETTING, toPositiveMillis(CONSUMER_METADATA_AGE));
     settings.putIfAbsent("max.partition.fetch.bytes", bounds.partitionBytes());
     // A user who sets it wants fetches to wait.
     if (!settings.containsKey("fetch.min.bytes")) {
-      settings.putIfAbsent("fetch.max.wait.ms", millis(fetchWait));
+      settings.putIfAbsent("fetch.max.wait.ms", toPositiveMillis(fetchWait));
     }
     // The operating system sizes the receive buffer. With the client's 64 KiB the broker waits
     // while records are handed out.
     settings.putIfAbsent("receive.buffer.bytes", -1);
-    int records = hasInterceptors() ? bounds.largeRecords() : MAX_POLL_RECORDS;
+    int records = hasInterceptors() ? bounds.maxLargeRecords() : MAX_POLL_RECORDS;
     settings.putIfAbsent("max.poll.records", Math.min(records, spec.maxUnsettled()));
     // For their sender, messages of an aborted transaction were never sent.
     settings.putIfAbsent("isolation.level", "read_committed");
@@ -329,30 +334,32 @@ public final class SafeSettings {
 
   /** How often a producer asks for the partitions of its topics. */
   public Duration checkInterval() {
-    Duration longest = LONGEST_CHECK_INTERVAL;
-    Duration wanted = Durations.min(longest, span(admin(), METADATA_AGE).orElse(longest));
-    return wanted.compareTo(SHORTEST_CHECK_INTERVAL) < 0 ? SHORTEST_CHECK_INTERVAL : wanted;
+    Duration longest = MAX_CHECK_INTERVAL;
+    Duration wanted =
+        Durations.min(longest, parseDuration(forAdmin(), METADATA_AGE_SETTING).orElse(longest));
+    return wanted.compareTo(MIN_CHECK_INTERVAL) < 0 ? MIN_CHECK_INTERVAL : wanted;
   }
 
   /** The settings of a consumer without a group. */
-  public Map<String, Object> cursor() {
+  public Map<String, Object> forCursor() {
     Map<String, Object> settings =
-        consumer(
+        forConsumer(
             new SubscriptionSpec("any", "none", CURSOR_POLL_RECORDS),
-            ReadAhead.atLeast(ReadAhead.FETCH_BYTES, 1),
+            ReadAhead.forGuaranteedBytes(ReadAhead.FETCH_BYTES, 1),
             SHORT_FETCH_WAIT);
     settings.keySet().removeIf(name -> name.startsWith("group."));
     return settings;
   }
 
-  public Map<String, Object> admin() {
-    Map<String, Object> settings = common(AdminClientConfig.configNames());
+  public Map<String, Object> forAdmin() {
+    Map<String, Object> settings = commonSettings(AdminClientConfig.configNames());
     Duration wait = config.connectTimeout();
-    settings.putIfAbsent("request.timeout.ms", millis(Durations.min(MAX_REQUEST, wait)));
+    settings.putIfAbsent(
+        "request.timeout.ms", toPositiveMillis(Durations.min(MAX_REQUEST_TIMEOUT, wait)));
     // The client refuses a request timeout that exceeds that of the whole call.
-    Duration request = span(settings, "request.timeout.ms").orElse(wait);
+    Duration request = parseDuration(settings, "request.timeout.ms").orElse(wait);
     Duration call = request.compareTo(wait) > 0 ? request : wait;
-    settings.putIfAbsent("default.api.timeout.ms", millis(call));
+    settings.putIfAbsent("default.api.timeout.ms", toPositiveMillis(call));
     // While no broker answers, the client's own rebootstrap logs hundreds of lines a second.
     // SharedAdmin opens a new client instead.
     settings.putIfAbsent("metadata.recovery.strategy", "none");
@@ -361,7 +368,7 @@ public final class SafeSettings {
 
   /** How long a call of the admin client may take. */
   Duration adminCallTimeout() {
-    return span(admin(), "default.api.timeout.ms").orElse(config.connectTimeout());
+    return parseDuration(forAdmin(), "default.api.timeout.ms").orElse(config.connectTimeout());
   }
 
   /** The hosts of the address, each with its port. */
@@ -373,14 +380,14 @@ public final class SafeSettings {
    * The settings of the admin client for the checks of running consumers. It has its own id, since
    * two clients with one id would collide in JMX.
    */
-  public Map<String, Object> backgroundAdmin() {
-    Map<String, Object> settings = admin();
+  public Map<String, Object> forBackgroundAdmin() {
+    Map<String, Object> settings = forAdmin();
     settings.computeIfPresent("client.id", (name, id) -> id + "-checks");
     return settings;
   }
 
   /** A setting in milliseconds; empty if it is not a number, which the client reports. */
-  private static Optional<Duration> span(Map<String, ?> settings, String name) {
+  private static Optional<Duration> parseDuration(Map<String, ?> settings, String name) {
     try {
       return Optional.ofNullable(settings.get(name))
           .map(value -> Duration.ofMillis(Long.parseLong(value.toString().trim())));
@@ -389,11 +396,11 @@ public final class SafeSettings {
     }
   }
 
-  private Map<String, Object> common(Set<String> known) {
-    Map<String, Object> settings = new HashMap<>(plugIns);
-    user.forEach(
+  private Map<String, Object> commonSettings(Set<String> namesKnownToClient) {
+    Map<String, Object> settings = new HashMap<>(plugInSettings);
+    userProperties.forEach(
         (name, value) -> {
-          if (known.contains(name) || !isKnown(name)) {
+          if (namesKnownToClient.contains(name) || !isKnown(name)) {
             settings.put(name, value);
           }
         });
@@ -404,7 +411,7 @@ public final class SafeSettings {
    * Describes why a client could not be created, by the innermost causes: the outer exceptions give
    * no reason.
    */
-  public String explained(RuntimeException failure) {
+  public String describeOpenFailure(RuntimeException failure) {
     List<Throwable> causes = Causes.of(failure);
     Set<String> said = new LinkedHashSet<>();
     for (Throwable cause : causes.subList(Math.max(0, causes.size() - 2), causes.size())) {
@@ -418,36 +425,37 @@ public final class SafeSettings {
     }
     String text = String.join(": ", said);
     if (text.contains("'KafkaClient' entry")) {
-      text = "the login needs " + ConnectionProperties.JAAS + ", or a JAAS file. " + text;
+      text = "the login needs " + ConnectionProperties.JAAS_CONFIG + ", or a JAAS file. " + text;
     }
     // The JAAS parser's error quotes any word that it cannot parse, which may be a part of a
     // password.
-    return text.contains("JAAS config") && user.containsKey(ConnectionProperties.JAAS)
-        ? ConnectionProperties.MALFORMED_JAAS
+    return text.contains("JAAS config")
+            && userProperties.containsKey(ConnectionProperties.JAAS_CONFIG)
+        ? ConnectionProperties.MALFORMED_JAAS_MESSAGE
         : withoutSecrets(text.isEmpty() ? failure.getMessage() : text);
   }
 
   /** The client's error about its settings, without values, which may be secret. */
   String withoutSecrets(@Nullable String text) {
     String safe = text == null ? "no reason given" : text;
-    for (Map.Entry<String, String> property : user.entrySet()) {
+    for (Map.Entry<String, String> property : userProperties.entrySet()) {
       if (isSecret(property.getKey())) {
-        safe = without(property.getValue(), safe);
+        safe = maskSecret(property.getValue(), safe);
         for (String quoted : AddressLogin.secretsIn(property.getValue())) {
-          safe = without(quoted, safe);
+          safe = maskSecret(quoted, safe);
         }
       }
     }
-    return without(config.address().password().orElse(""), safe);
+    return maskSecret(config.address().password().orElse(""), safe);
   }
 
-  private static String without(String secret, String text) {
+  private static String maskSecret(String secret, String text) {
     return secret.isEmpty() ? text : text.replace(secret, "***");
   }
 
   /** The {@code security.protocol} in capitals. */
-  public String protocol() {
-    return user.getOrDefault(ConnectionProperties.PROTOCOL, "PLAINTEXT");
+  public String securityProtocol() {
+    return userProperties.getOrDefault(ConnectionProperties.SECURITY_PROTOCOL, "PLAINTEXT");
   }
 
   private static boolean isSecret(String name) {
@@ -467,7 +475,7 @@ public final class SafeSettings {
    * Converts a timeout for Kafka, which reads it as an int and treats zero as invalid or as no wait
    * at all.
    */
-  public static int millis(Duration duration) {
+  public static int toPositiveMillis(Duration duration) {
     return (int) Math.max(1, Math.min(Integer.MAX_VALUE, duration.toMillis()));
   }
 }

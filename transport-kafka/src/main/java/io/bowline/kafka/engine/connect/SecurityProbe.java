@@ -26,14 +26,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class SecurityProbe {
   private static final Logger LOG = LoggerFactory.getLogger(SecurityProbe.class);
-  private static final int PATIENCE_MILLIS = 3_000;
+  private static final int SOCKET_TIMEOUT_MILLIS = 3_000;
   private static final int TLS_ALERT = 0x15;
   private static final int TLS_HANDSHAKE = 0x16;
   private static final short SASL_HANDSHAKE = 17;
   private static final short UNSUPPORTED_MECHANISM = 33;
 
   /** Returned instead of an error code if the answer does not come from a Kafka broker. */
-  private static final short NONE = Short.MIN_VALUE;
+  private static final short NOT_A_BROKER = Short.MIN_VALUE;
 
   private final InetSocketAddress endpoint;
 
@@ -46,9 +46,9 @@ public final class SecurityProbe {
    *
    * @param host with its port
    */
-  public static Optional<String> mismatch(String host, String protocol) {
+  public static Optional<String> findProtocolMismatch(String host, String protocol) {
     try {
-      return at(host).mismatch(protocol).map(why -> host + " " + why);
+      return forHost(host).findProtocolMismatch(protocol).map(why -> host + " " + why);
     } catch (IOException | GeneralSecurityException e) {
       LOG.debug("Found no reason why {} does not answer", host, e);
       return Optional.empty();
@@ -58,7 +58,7 @@ public final class SecurityProbe {
   /** Whether something accepts connections at a host with its port. */
   public static boolean isListening(String host) {
     try {
-      at(host).connected().close();
+      forHost(host).openSocket().close();
       return true;
     } catch (IOException e) {
       LOG.debug("{} accepts no connection", host, e);
@@ -66,18 +66,19 @@ public final class SecurityProbe {
     }
   }
 
-  private static SecurityProbe at(String host) {
+  private static SecurityProbe forHost(String host) {
     int colon = host.lastIndexOf(':');
     String name = host.substring(0, colon).replace("[", "").replace("]", "");
     int port = Integer.parseInt(host.substring(colon + 1));
     return new SecurityProbe(new InetSocketAddress(name, port));
   }
 
-  private Optional<String> mismatch(String protocol) throws IOException, GeneralSecurityException {
+  private Optional<String> findProtocolMismatch(String protocol)
+      throws IOException, GeneralSecurityException {
     boolean tls = speaksTls();
     if (protocol.endsWith("SSL")) {
       // A closed connection proves nothing, but an answer without TLS does.
-      return tls || plainAnswer() == NONE
+      return tls || probeWithoutTls() == NOT_A_BROKER
           ? Optional.empty()
           : Optional.of(
               "does not speak TLS: set security.protocol to PLAINTEXT or SASL_PLAINTEXT, or use"
@@ -86,7 +87,7 @@ public final class SecurityProbe {
     if (tls) {
       return Optional.of("speaks TLS: set security.protocol to SSL or SASL_SSL");
     }
-    if (protocol.equals("PLAINTEXT") && plainAnswer() == UNSUPPORTED_MECHANISM) {
+    if (protocol.equals("PLAINTEXT") && probeWithoutTls() == UNSUPPORTED_MECHANISM) {
       return Optional.of(
           "asks for a login: set security.protocol to SASL_PLAINTEXT, sasl.mechanism and"
               + " sasl.jaas.config");
@@ -94,11 +95,11 @@ public final class SecurityProbe {
     return Optional.empty();
   }
 
-  private Socket connected() throws IOException {
+  private Socket openSocket() throws IOException {
     Socket socket = new Socket();
     try {
-      socket.setSoTimeout(PATIENCE_MILLIS);
-      socket.connect(endpoint, PATIENCE_MILLIS);
+      socket.setSoTimeout(SOCKET_TIMEOUT_MILLIS);
+      socket.connect(endpoint, SOCKET_TIMEOUT_MILLIS);
       return socket;
     } catch (IOException e) {
       socket.close();
@@ -110,7 +111,8 @@ public final class SecurityProbe {
    * The first message of a TLS client. It contains the server name, as that of Kafka's client does,
    * because routers that select by that name would close the connection otherwise.
    */
-  static byte[] hello(String name, int port) throws IOException, GeneralSecurityException {
+  static byte[] createClientHello(String name, int port)
+      throws IOException, GeneralSecurityException {
     SSLEngine engine = SSLContext.getDefault().createSSLEngine(name, port);
     engine.setUseClientMode(true);
     ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
@@ -120,15 +122,17 @@ public final class SecurityProbe {
 
   /** A TLS server answers with a handshake or an alert. */
   private boolean speaksTls() throws IOException, GeneralSecurityException {
-    try (Socket socket = connected()) {
-      socket.getOutputStream().write(hello(endpoint.getHostString(), endpoint.getPort()));
-      int first = readOrEnd(socket);
+    try (Socket socket = openSocket()) {
+      socket
+          .getOutputStream()
+          .write(createClientHello(endpoint.getHostString(), endpoint.getPort()));
+      int first = readFirstByte(socket);
       return first == TLS_ALERT || first == TLS_HANDSHAKE;
     }
   }
 
   /** The first byte; -1 if the connection ends before it, orderly or not. */
-  private static int readOrEnd(Socket socket) throws IOException {
+  private static int readFirstByte(Socket socket) throws IOException {
     try {
       return socket.getInputStream().read();
     } catch (SocketException reset) {
@@ -139,12 +143,12 @@ public final class SecurityProbe {
   /**
    * Requests, without TLS, a login mechanism that does not exist.
    *
-   * @return the error code of the broker, which differs if it needs no login; {@link #NONE} if the
-   *     answer does not come from a broker
+   * @return the error code of the broker, which differs if it needs no login; {@link #NOT_A_BROKER}
+   *     if the answer does not come from a broker
    */
-  private short plainAnswer() throws IOException {
+  private short probeWithoutTls() throws IOException {
     byte[] client = "bowline".getBytes(UTF_8);
-    try (Socket socket = connected()) {
+    try (Socket socket = openSocket()) {
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       ByteBuffer request = ByteBuffer.allocate(4 + 2 + 2 + 4 + 2 + client.length + 2 + 1);
       request.putInt(request.capacity() - 4);
@@ -155,9 +159,9 @@ public final class SecurityProbe {
       DataInputStream in = new DataInputStream(socket.getInputStream());
       int size = in.readInt();
       int correlation = in.readInt();
-      return size >= 6 && correlation == 1 ? in.readShort() : NONE;
+      return size >= 6 && correlation == 1 ? in.readShort() : NOT_A_BROKER;
     } catch (EOFException | SocketException closed) {
-      return NONE;
+      return NOT_A_BROKER;
     }
   }
 }

@@ -40,103 +40,126 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 
 /** The verdicts for sends. The evidence is the source of kafka-clients 4.3.1. */
 final class SendVerdicts {
-  static final String RIGHTS = "Give this user the right, or use another user";
-  static final String LOGIN = "Check user and password, the sasl.* and the ssl.* properties";
-  static final String NAME =
+  static final String PERMISSION_ADVICE = "Give this user the right, or use another user";
+  static final String LOGIN_ADVICE = "Check user and password, the sasl.* and the ssl.* properties";
+  static final String TOPIC_NAME_ADVICE =
       "Use a topic name of letters, digits, '.', '_' and '-', at most 249 long";
 
-  private static final String TOO_LARGE =
+  private static final String TOO_LARGE_ADVICE =
       "Send a smaller body, or raise the topic's max.message.bytes and the property"
           + " max.request.size";
-  private static final String BAD_RECORD =
+  private static final String BAD_RECORD_ADVICE =
       "The topic does not take such a message; a compacted topic takes none without key";
-  private static final String CLOCK = "Compare this machine's clock with the broker's";
-  private static final String TOO_OLD = "The broker or the topic's format is too old: upgrade it";
+  private static final String CLOCK_ADVICE = "Compare this machine's clock with the broker's";
+  private static final String UPGRADE_ADVICE =
+      "The broker or the topic's format is too old: upgrade it";
 
   /**
    * The verdicts for exceptions from inside {@code producer.send}, whose last step but one appends
    * to a batch.
    */
-  static final List<Row> BEFORE =
+  static final List<Row> HAND_OVER_ROWS =
       List.of(
-          refused(RecordTooLargeException.class, "the size is checked before the append", TOO_LARGE)
-              .ownFault(),
-          refused(InvalidTopicException.class, "thrown by the look-up of partitions", NAME),
-          refused(TopicAuthorizationException.class, "thrown by the look-up of partitions", RIGHTS),
-          refused(AuthenticationException.class, "thrown by the look-up of partitions", LOGIN),
-          refused(
+          handOverRefusalRow(
+                  RecordTooLargeException.class,
+                  "the size is checked before the append",
+                  TOO_LARGE_ADVICE)
+              .asMessageFault(),
+          handOverRefusalRow(
+              InvalidTopicException.class,
+              "thrown by the look-up of partitions",
+              TOPIC_NAME_ADVICE),
+          handOverRefusalRow(
+              TopicAuthorizationException.class,
+              "thrown by the look-up of partitions",
+              PERMISSION_ADVICE),
+          handOverRefusalRow(
+              AuthenticationException.class, "thrown by the look-up of partitions", LOGIN_ADVICE),
+          handOverRefusalRow(
                   SerializationException.class,
                   "thrown before the append",
                   "The message cannot be written as a record")
-              .ownFault(),
-          refused(
+              .asMessageFault(),
+          handOverRefusalRow(
               IllegalArgumentException.class,
               "thrown when the record is made",
               "The message cannot be written as a record: check topic and lane"),
-          row(
+          handOverRow(
               BufferExhaustedException.class,
               Verdict.NOT_STORED,
               "no room within `max.block.ms`: the append comes after",
               "Try again: the client's buffer is full (buffer.memory)"),
-          row(
+          handOverRow(
               TimeoutException.class,
               Verdict.NOT_STORED,
               "partitions unknown within `max.block.ms`: the append comes after",
               "Retry: no broker has reported the topic's partitions yet"),
-          row(
+          handOverRow(
                   IllegalStateException.class,
                   Verdict.NOT_STORED,
                   "the first thing that is checked",
                   "Try again: its producer was closed at that moment")
-              .saying("after producer has been closed"),
-          unknown(HANDING_OVER, InterruptException.class, "nothing is promised about the append"),
-          unknown(
+              .withMessagePart("after producer has been closed"),
+          unknownOutcomeRow(
+              HANDING_OVER, InterruptException.class, "nothing is promised about the append"),
+          unknownOutcomeRow(
                   HANDING_OVER,
                   KafkaException.class,
                   "thrown after the append, by a producer that is dead")
-              .saying("in an error state"));
+              .withMessagePart("in an error state"));
 
   /**
    * The verdicts for exceptions from a send's callback. The broker checks a batch as a whole before
    * it appends any of it.
    */
-  static final List<Row> ANSWERED =
+  static final List<Row> CALLBACK_ROWS =
       List.of(
-          first(RecordTooLargeException.class, "checked before the append", TOO_LARGE).ownFault(),
-          first(RecordBatchTooLargeException.class, "checked before the append", TOO_LARGE)
-              .ownFault(),
-          first(
+          firstAnswerRefusalRow(
+                  RecordTooLargeException.class, "checked before the append", TOO_LARGE_ADVICE)
+              .asMessageFault(),
+          firstAnswerRefusalRow(
+                  RecordBatchTooLargeException.class, "checked before the append", TOO_LARGE_ADVICE)
+              .asMessageFault(),
+          firstAnswerRefusalRow(
                   InvalidRecordException.class,
                   "as `InvalidTimestampException`, for several records",
-                  CLOCK)
-              .saying("The timestamp should be within"),
-          first(
+                  CLOCK_ADVICE)
+              .withMessagePart("The timestamp should be within"),
+          firstAnswerRefusalRow(
                   InvalidRecordException.class,
                   "one bad record: none of its batch is appended",
-                  BAD_RECORD)
-              .ownFault(),
-          first(
+                  BAD_RECORD_ADVICE)
+              .asMessageFault(),
+          firstAnswerRefusalRow(
               InvalidTimestampException.class,
               "one bad record: none of its batch is appended",
-              CLOCK),
-          first(
+              CLOCK_ADVICE),
+          firstAnswerRefusalRow(
               InvalidTopicException.class,
               "checked before the append",
               "The broker forbids writing to this topic"),
-          first(TopicAuthorizationException.class, "checked before the append", RIGHTS),
-          first(
+          firstAnswerRefusalRow(
+              TopicAuthorizationException.class, "checked before the append", PERMISSION_ADVICE),
+          firstAnswerRefusalRow(
               ClusterAuthorizationException.class,
               "the producer got no id, without which it sends nothing; or checked before the"
                   + " append",
               "Grant this user the operation Write on the topic; with Amazon MSK and IAM, also"
                   + " kafka-cluster:WriteDataIdempotently on the cluster"),
-          first(
+          firstAnswerRefusalRow(
               AuthenticationException.class,
               "the producer got no id, without which it sends nothing",
-              LOGIN),
-          first(UnsupportedVersionException.class, "the request cannot be written", TOO_OLD),
-          first(UnsupportedForMessageFormatException.class, "checked before the append", TOO_OLD),
-          first(UnsupportedCompressionTypeException.class, "checked before the append", TOO_OLD),
+              LOGIN_ADVICE),
+          firstAnswerRefusalRow(
+              UnsupportedVersionException.class, "the request cannot be written", UPGRADE_ADVICE),
+          firstAnswerRefusalRow(
+              UnsupportedForMessageFormatException.class,
+              "checked before the append",
+              UPGRADE_ADVICE),
+          firstAnswerRefusalRow(
+              UnsupportedCompressionTypeException.class,
+              "checked before the append",
+              UPGRADE_ADVICE),
           new Row(
                   FIRST_ANSWER,
                   KafkaException.class,
@@ -145,61 +168,67 @@ final class SendVerdicts {
                   "a neighbour in its batch was refused, so none was appended; it is sound itself",
                   "Try again: nothing is wrong with this message, but another of its batch was"
                       + " refused")
-              .saying("part of a batch which had one more more invalid records"),
-          unknown(
+              .withMessagePart("part of a batch which had one more more invalid records"),
+          unknownOutcomeRow(
               FIRST_ANSWER,
               TimeoutException.class,
               "a request had no answer, and `retries` allows no further one"),
-          unknown(
+          unknownOutcomeRow(
               FIRST_ANSWER,
               NotEnoughReplicasException.class,
               "not appended at this try, but reported only when no time is left for another"),
-          unknown(
+          unknownOutcomeRow(
               FIRST_ANSWER,
               NotEnoughReplicasAfterAppendException.class,
               "appended by the leader, not by enough others"),
-          unknown(
+          unknownOutcomeRow(
               FIRST_ANSWER,
               PolicyViolationException.class,
               "Azure Event Hubs answers so when it throttles; Apache Kafka never does"),
-          unknown(FIRST_ANSWER, NetworkException.class, "cut between request and answer"),
-          unknown(FIRST_ANSWER, NotLeaderOrFollowerException.class, "the leader changed meanwhile"),
-          unknown(
+          unknownOutcomeRow(FIRST_ANSWER, NetworkException.class, "cut between request and answer"),
+          unknownOutcomeRow(
+              FIRST_ANSWER, NotLeaderOrFollowerException.class, "the leader changed meanwhile"),
+          unknownOutcomeRow(
               FIRST_ANSWER,
               UnknownTopicOrPartitionException.class,
               "reported only when no time is left for another try"),
-          unknown(FIRST_ANSWER, UnknownProducerIdException.class, "the broker forgot what it knew"),
-          unknown(
+          unknownOutcomeRow(
+              FIRST_ANSWER, UnknownProducerIdException.class, "the broker forgot what it knew"),
+          unknownOutcomeRow(
               FIRST_ANSWER,
               OutOfOrderSequenceException.class,
               "what came before is missing in the log, or this is there already"),
-          unknown(FIRST_ANSWER, CorruptRecordException.class, "damaged on the way, each time"),
-          unknown(FIRST_ANSWER, ProducerFencedException.class, "the producer is dead"),
-          unknown(FIRST_ANSWER, InvalidProducerEpochException.class, "the producer is dead"),
-          unknown(FIRST_ANSWER, InvalidPidMappingException.class, "the producer is dead"),
-          unknown(FIRST_ANSWER, KafkaException.class, "the producer was closed meanwhile")
-              .saying("closed forcefully"),
-          unknown(
+          unknownOutcomeRow(
+              FIRST_ANSWER, CorruptRecordException.class, "damaged on the way, each time"),
+          unknownOutcomeRow(FIRST_ANSWER, ProducerFencedException.class, "the producer is dead"),
+          unknownOutcomeRow(
+              FIRST_ANSWER, InvalidProducerEpochException.class, "the producer is dead"),
+          unknownOutcomeRow(FIRST_ANSWER, InvalidPidMappingException.class, "the producer is dead"),
+          unknownOutcomeRow(FIRST_ANSWER, KafkaException.class, "the producer was closed meanwhile")
+              .withMessagePart("closed forcefully"),
+          unknownOutcomeRow(
               LATER_ANSWER,
               Throwable.class,
               "an earlier try of the same batch may have been stored, whatever this one says"));
 
   private SendVerdicts() {}
 
-  private static Row refused(Class<? extends Throwable> seen, String why, String advice) {
-    return row(seen, Verdict.REFUSED, why, advice);
+  private static Row handOverRefusalRow(
+      Class<? extends Throwable> seen, String why, String advice) {
+    return handOverRow(seen, Verdict.REFUSED, why, advice);
   }
 
-  private static Row row(
+  private static Row handOverRow(
       Class<? extends Throwable> seen, Verdict verdict, String why, String advice) {
     return new Row(HANDING_OVER, seen, null, verdict, why, advice);
   }
 
-  private static Row first(Class<? extends Throwable> seen, String why, String advice) {
+  private static Row firstAnswerRefusalRow(
+      Class<? extends Throwable> seen, String why, String advice) {
     return new Row(FIRST_ANSWER, seen, null, Verdict.REFUSED, why, advice);
   }
 
-  private static Row unknown(Moment moment, Class<? extends Throwable> seen, String why) {
-    return new Row(moment, seen, null, Verdict.UNKNOWN, why, KafkaVerdicts.MAY_BE_STORED);
+  private static Row unknownOutcomeRow(Moment moment, Class<? extends Throwable> seen, String why) {
+    return new Row(moment, seen, null, Verdict.UNKNOWN, why, KafkaVerdicts.MAY_BE_STORED_ADVICE);
   }
 }

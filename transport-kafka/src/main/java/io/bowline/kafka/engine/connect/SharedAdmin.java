@@ -30,61 +30,61 @@ public final class SharedAdmin implements Supplier<Admin> {
   private static final Logger LOG = LoggerFactory.getLogger(SharedAdmin.class);
 
   /** How often it is checked whether the admin client must be replaced. */
-  private static final Duration PERIOD = Duration.ofSeconds(2);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
   /** How long a replaced client stays open: closing fails calls that need a further request. */
-  private static final Duration GRACE = Duration.ofSeconds(10);
+  private static final Duration CLOSE_GRACE_PERIOD = Duration.ofSeconds(10);
 
   /** How long a client that was called may go without any response. */
-  private static final Duration SILENCE = Duration.ofSeconds(4);
+  private static final Duration MAX_SILENCE = Duration.ofSeconds(4);
 
-  private record Replaced(Admin client, long closeAt) {}
+  private record Replaced(Admin client, long closeAtNanos) {}
 
   /** Replaced clients that are still open: at most one for each check within the grace period. */
-  private final List<Replaced> replaced = new ArrayList<>();
+  private final List<Replaced> replacedClients = new ArrayList<>();
 
-  private final Supplier<Admin> opener;
+  private final Supplier<Admin> clientFactory;
   private final SafeSettings settings;
   private final OncePerMinute warnings = new OncePerMinute();
   private final ScheduledExecutorService timer =
-      Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-kafka-admin"));
+      Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-admin"));
   private volatile Admin client;
-  private volatile long answeredAt = System.nanoTime();
+  private volatile long lastAnswerNanos = System.nanoTime();
 
   /** Whether the client was called since the check that last saw a new response. */
-  private volatile boolean called;
+  private volatile boolean calledSinceResponse;
 
   /**
    * The client's count of responses at the last check. Confined to the timer, as is {@code
    * silentSinceNanos}.
    */
-  private double responses;
+  private double lastResponseCount;
 
-  private long silentSince = System.nanoTime();
+  private long silentSinceNanos = System.nanoTime();
 
   /** Opens the first client, and throws if that fails. */
-  public SharedAdmin(Supplier<Admin> opener, SafeSettings settings) {
-    this.opener = opener;
+  public SharedAdmin(Supplier<Admin> clientFactory, SafeSettings settings) {
+    this.clientFactory = clientFactory;
     this.settings = settings;
-    client = opener.get();
-    var unused = Threads.repeat(timer, PERIOD, this::check);
+    client = clientFactory.get();
+    var unused = Threads.repeat(timer, CHECK_INTERVAL, this::replaceClientIfBroken);
   }
 
   /** The present client, for one call. */
   @Override
   public Admin get() {
-    called = true;
+    calledSinceResponse = true;
     return client;
   }
 
   /** Notes that a broker has answered, and returns the answer. */
   <T> T noteAnswer(T answer) {
-    answeredAt = System.nanoTime();
+    lastAnswerNanos = System.nanoTime();
     return answer;
   }
 
-  public boolean answeredWithin(Duration time) {
-    return System.nanoTime() - answeredAt < time.toNanos();
+  public boolean hasAnsweredWithin(Duration time) {
+    return System.nanoTime() - lastAnswerNanos < time.toNanos();
   }
 
   /**
@@ -96,14 +96,14 @@ public final class SharedAdmin implements Supplier<Admin> {
     var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
   }
 
-  private void check() {
-    closeReplaced(one -> System.nanoTime() - one.closeAt >= 0);
+  private void replaceClientIfBroken() {
+    closeReplaced(one -> System.nanoTime() - one.closeAtNanos >= 0);
     try {
-      if (ClientMetrics.showFailedLogin(client.metrics())) {
-        replaceBy(opener.get(), GRACE);
-      } else if (isSilent() && !hasReplaced() && isAddressListening()) {
+      if (ClientMetrics.hasFailedLogin(client.metrics())) {
+        replaceClient(clientFactory.get(), CLOSE_GRACE_PERIOD);
+      } else if (isSilent() && !hasReplacedClients() && isAddressListening()) {
         // A broker may only be slow, so the calls of the old client get their whole time.
-        replaceBy(opener.get(), GRACE.plus(settings.adminCallTimeout()));
+        replaceClient(clientFactory.get(), CLOSE_GRACE_PERIOD.plus(settings.adminCallTimeout()));
       }
     } catch (RuntimeException e) {
       if (warnings.allows("replace")) {
@@ -113,38 +113,38 @@ public final class SharedAdmin implements Supplier<Admin> {
   }
 
   private boolean isSilent() {
-    double count = ClientMetrics.responses(client.metrics());
-    if (count != responses) {
-      responses = count;
-      called = false;
+    double count = ClientMetrics.countResponses(client.metrics());
+    if (count != lastResponseCount) {
+      lastResponseCount = count;
+      calledSinceResponse = false;
     }
-    if (!called) {
-      silentSince = System.nanoTime();
+    if (!calledSinceResponse) {
+      silentSinceNanos = System.nanoTime();
     }
-    return System.nanoTime() - silentSince >= SILENCE.toNanos();
+    return System.nanoTime() - silentSinceNanos >= MAX_SILENCE.toNanos();
   }
 
   private boolean isAddressListening() {
     return settings.hosts().stream().anyMatch(SecurityProbe::isListening);
   }
 
-  private synchronized boolean hasReplaced() {
-    return !replaced.isEmpty();
+  private synchronized boolean hasReplacedClients() {
+    return !replacedClients.isEmpty();
   }
 
-  private synchronized void replaceBy(Admin next, Duration grace) {
+  private synchronized void replaceClient(Admin next, Duration grace) {
     if (timer.isShutdown()) {
       closeClient(next, Duration.ZERO);
     } else {
-      replaced.add(new Replaced(client, System.nanoTime() + grace.toNanos()));
+      replacedClients.add(new Replaced(client, System.nanoTime() + grace.toNanos()));
       client = next;
-      called = false;
+      calledSinceResponse = false;
     }
   }
 
   private synchronized void closeReplaced(Predicate<Replaced> due) {
-    for (Replaced one : replaced.stream().filter(due).toList()) {
-      replaced.remove(one);
+    for (Replaced one : replacedClients.stream().filter(due).toList()) {
+      replacedClients.remove(one);
       closeClient(one.client, Duration.ZERO);
     }
   }
@@ -161,7 +161,7 @@ public final class SharedAdmin implements Supplier<Admin> {
   }
 
   private static void closeClient(Admin client, Duration atMost) {
-    Uninterrupted.once(
+    Uninterrupted.runOnce(
         () -> client.close(atMost),
         e -> LOG.warn("Kafka's admin client failed to close: {}", e.toString()));
   }

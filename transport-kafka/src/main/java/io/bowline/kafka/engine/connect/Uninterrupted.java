@@ -41,12 +41,12 @@ public final class Uninterrupted {
   /**
    * Runs a step of closing with the interrupt flag cleared, so that the client does not skip it.
    */
-  public static void once(Runnable step, Consumer<RuntimeException> failed) {
+  public static void runOnce(Runnable step, Consumer<RuntimeException> onFailure) {
     boolean interrupted = Thread.interrupted();
     try {
       step.run();
     } catch (RuntimeException e) {
-      failed.accept(e); // an InterruptException has set the flag itself
+      onFailure.accept(e); // an InterruptException has set the flag itself
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();

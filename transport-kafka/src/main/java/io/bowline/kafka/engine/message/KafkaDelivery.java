@@ -30,7 +30,7 @@ public final class KafkaDelivery implements Delivery {
    */
   private @Nullable String key;
 
-  private int size = -1;
+  private int sizeBytes = -1;
 
   /** Whether the delivery was settled. Only the polling thread writes this. */
   private boolean settled;
@@ -57,7 +57,7 @@ public final class KafkaDelivery implements Delivery {
   public @Nullable String key() {
     String known = key;
     if (known == null) {
-      known = KafkaRecords.key(record);
+      known = KafkaRecords.decodeKey(record);
       key = known;
     }
     return known;
@@ -67,7 +67,7 @@ public final class KafkaDelivery implements Delivery {
   public Map<String, String> headers() {
     Map<String, String> known = headers;
     if (known == null) {
-      known = KafkaRecords.headers(record);
+      known = KafkaRecords.decodeHeaders(record);
       headers = known;
     }
     return known;
@@ -80,14 +80,14 @@ public final class KafkaDelivery implements Delivery {
 
   @Override
   public int size() {
-    return size >= 0 ? size : size(record);
+    return sizeBytes >= 0 ? sizeBytes : sizeOf(record);
   }
 
   /**
    * Stores the size that the caller has already computed. Called before the delivery is handed out.
    */
-  public KafkaDelivery sized(int bytes) {
-    size = bytes;
+  public KafkaDelivery cacheSize(int bytes) {
+    sizeBytes = bytes;
     return this;
   }
 
@@ -95,21 +95,21 @@ public final class KafkaDelivery implements Delivery {
    * The bytes of body, key and headers. Reading a header also makes the client copy it: until then,
    * it keeps the whole response of the broker in memory.
    */
-  public static int size(ConsumerRecord<byte[], byte[]> record) {
-    int size = length(record.key()) + length(record.value());
+  public static int sizeOf(ConsumerRecord<byte[], byte[]> record) {
+    int size = lengthOrZero(record.key()) + lengthOrZero(record.value());
     for (Header header : record.headers()) {
-      size += header.key().length() + length(header.value());
+      size += header.key().length() + lengthOrZero(header.value());
     }
     return size;
   }
 
-  private static int length(byte @Nullable [] bytes) {
+  private static int lengthOrZero(byte @Nullable [] bytes) {
     return bytes == null ? 0 : bytes.length;
   }
 
   @Override
   public RawMessage raw() {
-    return KafkaRecords.raw(record);
+    return KafkaRecords.toRawMessage(record);
   }
 
   @Override
@@ -153,7 +153,7 @@ public final class KafkaDelivery implements Delivery {
    *
    * @return false if it was settled before
    */
-  public boolean settle() {
+  public boolean trySettle() {
     boolean first = !settled;
     settled = true;
     return first;

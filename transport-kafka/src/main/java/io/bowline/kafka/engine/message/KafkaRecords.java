@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  * Converts messages to Kafka records and back: key and headers are UTF-8, the body is unchanged.
  */
 public final class KafkaRecords {
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY_BODY = {};
 
   private KafkaRecords() {}
 
   /** Sets the partition explicitly to the lane, so that no partitioner decides. */
-  public static ProducerRecord<byte[], byte[]> record(Outgoing message) {
+  public static ProducerRecord<byte[], byte[]> toProducerRecord(Outgoing message) {
     if (message.raw().isPresent()) {
-      return copy(message, message.raw().get());
+      return toRawRecord(message, message.raw().get());
     }
     String key = message.key();
     ProducerRecord<byte[], byte[]> record =
@@ -45,13 +45,13 @@ public final class KafkaRecords {
   }
 
   /** Adds headers to an existing record, since its constructor would copy them again. */
-  private static void addTexts(Headers headers, Map<String, String> texts) {
+  private static void addTextHeaders(Headers headers, Map<String, String> texts) {
     for (Map.Entry<String, String> header : texts.entrySet()) {
       headers.add(new RecordHeader(header.getKey(), header.getValue().getBytes(UTF_8)));
     }
   }
 
-  private static ProducerRecord<byte[], byte[]> copy(Outgoing message, RawMessage raw) {
+  private static ProducerRecord<byte[], byte[]> toRawRecord(Outgoing message, RawMessage raw) {
     ProducerRecord<byte[], byte[]> record =
         new ProducerRecord<>(
             message.topic(),
@@ -59,19 +59,19 @@ public final class KafkaRecords {
             raw.key().orElse(null),
             raw.hasBody() ? message.body() : null);
     for (RawMessage.Header header : raw.headers()) {
-      byte[] value = header.value().map(KafkaRecords::bytes).orElse(null);
+      byte[] value = header.value().map(KafkaRecords::toHeaderBytes).orElse(null);
       record.headers().add(new RecordHeader(header.name(), value));
     }
-    addTexts(record.headers(), raw.rest(message.headers()));
+    addTextHeaders(record.headers(), raw.rest(message.headers()));
     return record;
   }
 
   /** Raw header values are bytes, unless the message was read from another kind of broker. */
-  private static byte[] bytes(Object value) {
+  private static byte[] toHeaderBytes(Object value) {
     return value instanceof byte[] ours ? ours : value.toString().getBytes(UTF_8);
   }
 
-  static RawMessage raw(ConsumerRecord<byte[], byte[]> record) {
+  static RawMessage toRawMessage(ConsumerRecord<byte[], byte[]> record) {
     List<RawMessage.Header> headers = new ArrayList<>();
     for (Header header : record.headers()) {
       headers.add(new RawMessage.Header(header.key(), Optional.ofNullable(header.value())));
@@ -80,34 +80,34 @@ public final class KafkaRecords {
         Optional.ofNullable(record.key()), headers, record.value() != null, Map.of());
   }
 
-  static @Nullable String key(ConsumerRecord<byte[], byte[]> record) {
+  static @Nullable String decodeKey(ConsumerRecord<byte[], byte[]> record) {
     byte[] key = record.key();
-    return key == null ? null : KeyBytes.text(key);
+    return key == null ? null : KeyBytes.toText(key);
   }
 
   /**
    * Returns a record's headers in their order, unmodifiable. A repeated name gets its last value.
    */
-  public static Map<String, String> headers(ConsumerRecord<byte[], byte[]> record) {
+  public static Map<String, String> decodeHeaders(ConsumerRecord<byte[], byte[]> record) {
     Header[] all = record.headers().toArray();
     if (all.length == 1) { // most messages have only the stamp
-      return Map.of(all[0].key(), value(all[0]));
+      return Map.of(all[0].key(), decodeValue(all[0]));
     }
     Map<String, String> headers = new LinkedHashMap<>();
     for (Header header : all) {
-      headers.put(header.key(), value(header));
+      headers.put(header.key(), decodeValue(header));
     }
     return Collections.unmodifiableMap(headers);
   }
 
-  private static String value(Header header) {
+  private static String decodeValue(Header header) {
     byte[] value = header.value();
-    return value == null ? "" : KeyBytes.text(value);
+    return value == null ? "" : KeyBytes.toText(value);
   }
 
   /** The body; empty for a tombstone. */
   static byte[] body(ConsumerRecord<byte[], byte[]> record) {
     byte[] body = record.value();
-    return body == null ? NOTHING : body;
+    return body == null ? EMPTY_BODY : body;
   }
 }

@@ -16,20 +16,20 @@ public final class ClockWatch {
    * A clock that is set back further would delay the group's rebalances too much, whatever the
    * session timeout.
    */
-  private static final long MAX_HARMLESS_MILLIS = 15_000;
+  private static final long MAX_TOLERATED_STEP_MILLIS = 15_000;
 
   private final LongSupplier clockMillis;
-  private final long harmlessMillis;
-  private long latest;
+  private final long toleratedStepMillis;
+  private long latestSeenMillis;
 
   /**
    * Tolerates a clock that is set back by up to a third of the session timeout, which only delays a
    * heartbeat.
    */
   public ClockWatch(LongSupplier clockMillis, Duration session) {
-    harmlessMillis = Math.min(MAX_HARMLESS_MILLIS, session.toMillis() / 3);
+    toleratedStepMillis = Math.min(MAX_TOLERATED_STEP_MILLIS, session.toMillis() / 3);
     this.clockMillis = clockMillis;
-    latest = clockMillis.getAsLong();
+    latestSeenMillis = clockMillis.getAsLong();
   }
 
   /**
@@ -37,12 +37,12 @@ public final class ClockWatch {
    */
   void requireNotSetBack() {
     long now = clockMillis.getAsLong();
-    latest = Math.max(latest, now);
-    if (latest - now > harmlessMillis) {
+    latestSeenMillis = Math.max(latestSeenMillis, now);
+    if (latestSeenMillis - now > toleratedStepMillis) {
       throw new TransportException(
           Verdict.UNKNOWN,
           "The system's clock was set back by %d s, which stops the heartbeats of Kafka's client"
-              .formatted((latest - now) / 1_000));
+              .formatted((latestSeenMillis - now) / 1_000));
     }
   }
 }

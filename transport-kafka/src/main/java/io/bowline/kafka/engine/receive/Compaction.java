@@ -28,48 +28,48 @@ public final class Compaction {
    * How long the answer "not compacted" also covers further offset holes: transactions leave one in
    * every fetch.
    */
-  static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(1);
+  static final long ANSWER_VALIDITY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The pause after a failed request, and the time without a hole after which compaction ends. */
-  static final long REST_NANOS = TimeUnit.SECONDS.toNanos(30);
+  static final long RECHECK_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final Supplier<CompletableFuture<Optional<String>>> policy;
-  private final IntFunction<CompletableFuture<Boolean>> hasTransactions;
+  private final Supplier<CompletableFuture<Optional<String>>> policyLookup;
+  private final IntFunction<CompletableFuture<Boolean>> transactionLookup;
   private final String topic;
 
-  private final Map<Integer, Long> positions = new HashMap<>();
+  private final Map<Integer, Long> nextOffsetsByLane = new HashMap<>();
 
-  private boolean compacts;
-  private boolean readable = true;
-  private boolean transactions;
-  private long askAt;
+  private boolean compacted;
+  private boolean policyReadable = true;
+  private boolean transactionsFound;
+  private long nextLookupNanos;
 
   /**
    * Detects compaction through these look-ups.
    *
-   * @param policy looks up the topic's {@code cleanup.policy}
+   * @param policyLookup looks up the topic's {@code cleanup.policy}
    */
   public Compaction(
-      Supplier<CompletableFuture<Optional<String>>> policy,
-      IntFunction<CompletableFuture<Boolean>> hasTransactions,
+      Supplier<CompletableFuture<Optional<String>>> policyLookup,
+      IntFunction<CompletableFuture<Boolean>> transactionLookup,
       String topic) {
-    this.policy = policy;
-    this.hasTransactions = hasTransactions;
+    this.policyLookup = policyLookup;
+    this.transactionLookup = transactionLookup;
     this.topic = topic;
   }
 
-  boolean compacts() {
-    return compacts;
+  boolean isCompacted() {
+    return compacted;
   }
 
   /**
    * Forgets earlier findings and reads the cleanup policy, when the subscription starts to read a
    * topic.
    */
-  void begin(long now) {
-    compacts = false;
-    transactions = false;
-    askAt = now;
+  void resetAndReadPolicy(long now) {
+    compacted = false;
+    transactionsFound = false;
+    nextLookupNanos = now;
     try {
       readPolicy();
     } catch (CompletionException e) {
@@ -78,31 +78,31 @@ public final class Compaction {
   }
 
   /** A lane is read from this offset on. */
-  void startsAt(int lane, long offset) {
-    positions.put(lane, offset);
+  void setPosition(int lane, long offset) {
+    nextOffsetsByLane.put(lane, offset);
   }
 
   /** Checks for offset holes after this many records of a lane were fetched. */
-  void fetched(int lane, int records, long next, long now) {
-    Long before = positions.put(lane, next);
-    boolean hole = before != null && next - before > records;
-    if (compacts && hole) {
-      askAt = now + REST_NANOS; // holes remain after the policy was changed back
-    } else if ((compacts ? records > 0 : hole) && now - askAt >= 0) {
-      ask(lane, now);
+  void onFetched(int lane, int records, long nextOffset, long now) {
+    Long before = nextOffsetsByLane.put(lane, nextOffset);
+    boolean hole = before != null && nextOffset - before > records;
+    if (compacted && hole) {
+      nextLookupNanos = now + RECHECK_DELAY_NANOS; // holes remain after the policy was changed back
+    } else if ((compacted ? records > 0 : hole) && now - nextLookupNanos >= 0) {
+      detectCompaction(lane, now);
     }
   }
 
-  private void ask(int lane, long now) {
+  private void detectCompaction(int lane, long now) {
     try {
       readPolicy();
-      if (!readable && !compacts && !transactions) {
-        transactions = KafkaAnswers.join(hasTransactions.apply(lane));
-        compacts = !transactions;
+      if (!policyReadable && !compacted && !transactionsFound) {
+        transactionsFound = KafkaAnswers.join(transactionLookup.apply(lane));
+        compacted = !transactionsFound;
       }
-      askAt = now + (compacts ? REST_NANOS : VALID_NANOS);
+      nextLookupNanos = now + (compacted ? RECHECK_DELAY_NANOS : ANSWER_VALIDITY_NANOS);
     } catch (CompletionException e) {
-      askAt = now + REST_NANOS;
+      nextLookupNanos = now + RECHECK_DELAY_NANOS;
       LOG.debug("Whether topic {} is compacted is not known", topic, e);
     }
   }
@@ -112,19 +112,19 @@ public final class Compaction {
    * one.
    */
   private void readPolicy() {
-    if (!readable) {
+    if (!policyReadable) {
       return;
     }
     try {
-      Optional<String> found = KafkaAnswers.join(policy.get());
-      readable = found.isPresent();
-      compacts = found.map(text -> text.contains("compact")).orElse(compacts);
+      Optional<String> found = KafkaAnswers.join(policyLookup.get());
+      policyReadable = found.isPresent();
+      compacted = found.map(text -> text.contains("compact")).orElse(compacted);
     } catch (CompletionException e) {
       if (!(e.getCause() instanceof AuthorizationException
           || e.getCause() instanceof UnsupportedVersionException)) {
         throw e;
       }
-      readable = false;
+      policyReadable = false;
     }
   }
 }

@@ -11,28 +11,29 @@ final class DrainRate {
   /** The drain rate is measured over the current period of this length and the previous one. */
   private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private long periodStart;
-  private long bytes;
-  private long bytesBefore;
+  private long periodStartNanos;
+  private long currentPeriodBytes;
+  private long previousPeriodBytes;
 
-  void taken(long more, long now) {
-    advance(now);
-    bytes += more;
+  void recordHandedOut(long handedOutBytes, long now) {
+    advancePeriod(now);
+    currentPeriodBytes += handedOutBytes;
   }
 
   /** Whether so many bytes would be handed out within so many nanoseconds. */
-  boolean drains(long left, long within, long now) {
-    advance(now);
-    long measured = now - periodStart + (bytesBefore > 0 ? PERIOD_NANOS : 0);
-    return (double) (bytes + bytesBefore) * within > (double) left * measured;
+  boolean canDrainWithin(long remainingBytes, long withinNanos, long now) {
+    advancePeriod(now);
+    long measured = now - periodStartNanos + (previousPeriodBytes > 0 ? PERIOD_NANOS : 0);
+    return (double) (currentPeriodBytes + previousPeriodBytes) * withinNanos
+        > (double) remainingBytes * measured;
   }
 
-  private void advance(long now) {
-    long elapsed = now - periodStart;
-    if (elapsed >= PERIOD_NANOS || bytes + bytesBefore == 0) {
-      bytesBefore = elapsed < 2 * PERIOD_NANOS ? bytes : 0;
-      bytes = 0;
-      periodStart = now;
+  private void advancePeriod(long now) {
+    long elapsed = now - periodStartNanos;
+    if (elapsed >= PERIOD_NANOS || currentPeriodBytes + previousPeriodBytes == 0) {
+      previousPeriodBytes = elapsed < 2 * PERIOD_NANOS ? currentPeriodBytes : 0;
+      currentPeriodBytes = 0;
+      periodStartNanos = now;
     }
   }
 }

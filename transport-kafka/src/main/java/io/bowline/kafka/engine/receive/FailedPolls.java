@@ -25,34 +25,35 @@ import org.jspecify.annotations.Nullable;
  */
 final class FailedPolls {
   /** How long a lane is paused after its first failed poll. The pause doubles with each failure. */
-  static final long FIRST_REST_NANOS = TimeUnit.SECONDS.toNanos(1);
+  static final long FIRST_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final Duration LONGEST_REST = Duration.ofSeconds(16);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(16);
 
   /** A failure that was not repeated for so long is over, although no record has arrived. */
-  static final long OVER_NANOS = TimeUnit.SECONDS.toNanos(30);
+  static final long FAILURE_EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
    * How long each lane is read alone in the first search for a failing lane. The time doubles after
    * each search without a result.
    */
-  static final long FIRST_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  static final long FIRST_PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private static final long LONGEST_TURN_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long MAX_PROBE_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-  private static final Pattern CODEC = Pattern.compile("zstd|snappy|lz4", Pattern.CASE_INSENSITIVE);
+  private static final Pattern CODEC_PATTERN =
+      Pattern.compile("zstd|snappy|lz4", Pattern.CASE_INSENSITIVE);
 
   private static final class Failure {
-    final String why;
-    final boolean named;
-    final Backoff rest = Backoff.doubling(Duration.ofNanos(FIRST_REST_NANOS), LONGEST_REST);
+    final String reason;
+    final boolean namesPartition;
+    final Backoff backoff = Backoff.doubling(Duration.ofNanos(FIRST_BACKOFF_NANOS), MAX_BACKOFF);
 
     /** The end of the lane's backoff, or the last time that the lane was seen paused. */
-    long triedSince;
+    long retriedSinceNanos;
 
-    Failure(String why, boolean named) {
-      this.named = named;
-      this.why = why;
+    Failure(String reason, boolean namesPartition) {
+      this.namesPartition = namesPartition;
+      this.reason = reason;
     }
   }
 
@@ -60,66 +61,66 @@ final class FailedPolls {
    * Finds the partition in an exception's message, since the client's exceptions have no field for
    * it.
    */
-  private final Pattern partition;
+  private final Pattern partitionPattern;
 
-  private final Map<Integer, Failure> lanes = new HashMap<>();
+  private final Map<Integer, Failure> failuresByLane = new HashMap<>();
 
   /** The last exception that named no lane. */
-  private @Nullable Throwable general;
+  private @Nullable Throwable generalFailure;
 
   /** The last error: it passes through the client, whose next exception may name its lane. */
-  private @Nullable Throwable error;
+  private @Nullable Throwable lastError;
 
-  private long generalSince;
-  private long generalAt;
+  private long firstGeneralFailureNanos;
+  private long lastGeneralFailureNanos;
 
   /** The lanes that are read one at a time to find the failing one. */
-  private List<Integer> suspects = List.of();
+  private List<Integer> suspectLanes = List.of();
 
-  private long searchedSince;
-  private long turn;
-  private long nextTurn = FIRST_TURN_NANOS;
+  private long searchStartNanos;
+  private long probeNanos;
+  private long nextProbeNanos = FIRST_PROBE_NANOS;
 
   FailedPolls(String topic) {
-    partition = Pattern.compile(" " + Pattern.quote(topic) + "-(\\d{1,9})(?:[.= ]|$)");
+    partitionPattern = Pattern.compile(" " + Pattern.quote(topic) + "-(\\d{1,9})(?:[.= ]|$)");
   }
 
   /** The lane that the client could not read; empty if that is not known. */
-  OptionalInt laneOf(Throwable seen, IntPredicate isRead) {
-    OptionalInt named = named(seen);
-    if (named.isPresent() || !isOfBatch(seen)) {
+  OptionalInt findFailedLane(Throwable seen, IntPredicate isRead) {
+    OptionalInt named = parseLane(seen);
+    if (named.isPresent() || !isBatchFailure(seen)) {
       return named;
     }
-    int[] alone = suspects.stream().mapToInt(lane -> lane).filter(isRead).toArray();
+    int[] alone = suspectLanes.stream().mapToInt(lane -> lane).filter(isRead).toArray();
     if (alone.length == 1) {
       return OptionalInt.of(alone[0]);
     }
-    return lanes.entrySet().stream()
-        .filter(lane -> !lane.getValue().named)
+    return failuresByLane.entrySet().stream()
+        .filter(lane -> !lane.getValue().namesPartition)
         .mapToInt(Map.Entry::getKey)
         .filter(isRead)
         .findAny();
   }
 
-  private OptionalInt named(Throwable seen) {
+  private OptionalInt parseLane(Throwable seen) {
     String message = String.valueOf(seen.getMessage());
-    Matcher named = partition.matcher(message);
+    Matcher named = partitionPattern.matcher(message);
     return message.contains("fetch") && named.find()
         ? OptionalInt.of(Integer.parseInt(named.group(1)))
         : OptionalInt.empty();
   }
 
   /** Whether an exception was thrown for a batch of one lane, although it may name no lane. */
-  static boolean isOfBatch(Throwable seen) {
+  static boolean isBatchFailure(Throwable seen) {
     return seen instanceof Error || seen instanceof CorruptRecordException;
   }
 
   /** Begins to read these lanes one at a time, except those that are known to fail. */
-  void search(List<Integer> among, long now) {
-    suspects = among.stream().filter(lane -> !lanes.containsKey(lane)).toList();
-    searchedSince = now;
-    turn = nextTurn;
-    nextTurn = Math.min(LONGEST_TURN_NANOS, 2 * turn);
+  void startSearch(List<Integer> among, long now) {
+    suspectLanes = among.stream().filter(lane -> !failuresByLane.containsKey(lane)).toList();
+    searchStartNanos = now;
+    probeNanos = nextProbeNanos;
+    nextProbeNanos = Math.min(MAX_PROBE_NANOS, 2 * probeNanos);
   }
 
   /**
@@ -127,21 +128,22 @@ final class FailedPolls {
    *
    * @return what was seen and what to do
    */
-  String failed(int lane, long offset, Throwable seen, long now) {
-    if (suspects.contains(lane)) { // the search continues: a missing codec affects many lanes
-      suspects = suspects.subList(suspects.indexOf(lane) + 1, suspects.size());
-      searchedSince = now;
-      nextTurn = FIRST_TURN_NANOS;
+  String recordLaneFailure(int lane, long offset, Throwable seen, long now) {
+    if (suspectLanes.contains(lane)) { // the search continues: a missing codec affects many lanes
+      suspectLanes = suspectLanes.subList(suspectLanes.indexOf(lane) + 1, suspectLanes.size());
+      searchStartNanos = now;
+      nextProbeNanos = FIRST_PROBE_NANOS;
     }
-    Throwable cause = error != null && seen.getCause() == null ? error : seen;
-    error = null;
-    general = null;
+    Throwable cause = lastError != null && seen.getCause() == null ? lastError : seen;
+    lastError = null;
+    generalFailure = null;
     // The first cause is kept: later attempts only find that a class could not be initialized.
     Failure failure =
-        lanes.computeIfAbsent(
-            lane, any -> new Failure(at(offset, cause), named(cause).isPresent()));
-    failure.triedSince = now + failure.rest.failed(now);
-    return failure.why;
+        failuresByLane.computeIfAbsent(
+            lane,
+            any -> new Failure(describeFailureAt(offset, cause), parseLane(cause).isPresent()));
+    failure.retriedSinceNanos = now + failure.backoff.recordFailure(now);
+    return failure.reason;
   }
 
   /**
@@ -149,46 +151,48 @@ final class FailedPolls {
    *
    * @return what was seen and what to do
    */
-  String failed(Throwable seen, long now) {
-    if (general == null || now - generalAt >= OVER_NANOS) {
-      generalSince = now;
+  String recordGeneralFailure(Throwable seen, long now) {
+    if (generalFailure == null || now - lastGeneralFailureNanos >= FAILURE_EXPIRY_NANOS) {
+      firstGeneralFailureNanos = now;
     }
-    general = seen;
-    error = seen instanceof Error ? seen : null;
-    generalAt = now;
-    return ofPoll(seen);
+    generalFailure = seen;
+    lastError = seen instanceof Error ? seen : null;
+    lastGeneralFailureNanos = now;
+    return describePollFailure(seen);
   }
 
   /** Whether a lane waits for its next attempt. */
-  boolean rests(int lane, long now) {
-    if (!suspects.isEmpty()) {
-      long place = (now - searchedSince) / turn;
-      if (place < suspects.size()) {
-        return lane != suspects.get((int) place);
+  boolean isBackingOff(int lane, long now) {
+    if (!suspectLanes.isEmpty()) {
+      long place = (now - searchStartNanos) / probeNanos;
+      if (place < suspectLanes.size()) {
+        return lane != suspectLanes.get((int) place);
       }
-      suspects = List.of();
+      suspectLanes = List.of();
     }
-    Failure failure = lanes.isEmpty() ? null : lanes.get(lane);
-    return failure != null && !failure.rest.isOver(now);
+    Failure failure = failuresByLane.isEmpty() ? null : failuresByLane.get(lane);
+    return failure != null && !failure.backoff.isOver(now);
   }
 
   /** Clears a lane's failure after its position has advanced. */
-  void advanced(int lane) {
-    lanes.remove(lane);
-    general = null;
+  void onLaneAdvanced(int lane) {
+    failuresByLane.remove(lane);
+    generalFailure = null;
   }
 
   /** Forgets the failures of lanes that were revoked or get another position. */
-  void drop(Set<Integer> gone) {
-    lanes.keySet().removeAll(gone);
+  void dropLanes(Set<Integer> gone) {
+    failuresByLane.keySet().removeAll(gone);
   }
 
   /** Why polls fail for all lanes. A single exception does not count. */
-  Optional<String> ofAll(long now) {
-    return general != null
-            && generalAt - generalSince >= FIRST_REST_NANOS
-            && now - generalAt < Math.min(OVER_NANOS, 2 * (generalAt - generalSince))
-        ? Optional.of(ofPoll(general))
+  Optional<String> describeGeneralFailure(long now) {
+    return generalFailure != null
+            && lastGeneralFailureNanos - firstGeneralFailureNanos >= FIRST_BACKOFF_NANOS
+            && now - lastGeneralFailureNanos
+                < Math.min(
+                    FAILURE_EXPIRY_NANOS, 2 * (lastGeneralFailureNanos - firstGeneralFailureNanos))
+        ? Optional.of(describePollFailure(generalFailure))
         : Optional.empty();
   }
 
@@ -197,48 +201,49 @@ final class FailedPolls {
    *
    * @param isRead whether the client fetches a lane at present
    */
-  Map<Integer, String> ofLanes(long now, IntPredicate isRead) {
+  Map<Integer, String> describeLaneFailures(long now, IntPredicate isRead) {
     Map<Integer, String> reasons = new HashMap<>();
-    lanes.forEach(
+    failuresByLane.forEach(
         (lane, failure) -> {
           if (!isRead.test(lane)) {
-            failure.triedSince = now;
+            failure.retriedSinceNanos = now;
           }
-          if (now - failure.triedSince < OVER_NANOS) {
-            reasons.put(lane, failure.why);
+          if (now - failure.retriedSinceNanos < FAILURE_EXPIRY_NANOS) {
+            reasons.put(lane, failure.reason);
           }
         });
-    lanes.keySet().retainAll(reasons.keySet());
+    failuresByLane.keySet().retainAll(reasons.keySet());
     return reasons;
   }
 
-  private static String ofPoll(Throwable seen) {
-    return "polls of the client fail: " + explained(seen, "See the client's log");
+  private static String describePollFailure(Throwable seen) {
+    return "polls of the client fail: " + describeWithAdvice(seen, "See the client's log");
   }
 
-  private static String at(long offset, Throwable seen) {
+  private static String describeFailureAt(long offset, Throwable seen) {
     return "reading from offset %d fails: %s"
         .formatted(
             offset,
-            explained(
+            describeWithAdvice(
                 seen,
                 "If the batch is damaged, move the partition's leader to an intact replica, or stop"
                     + " the group and reset its offset past the batch, which loses its messages"));
   }
 
   /** Whether the library of a compression codec cannot be loaded. */
-  static boolean isOfCodec(Throwable seen) {
-    return Causes.include(seen, Error.class) && CODEC.matcher(Causes.root(seen).toString()).find();
+  static boolean isCodecFailure(Throwable seen) {
+    return Causes.include(seen, Error.class)
+        && CODEC_PATTERN.matcher(Causes.root(seen).toString()).find();
   }
 
-  private static String explained(Throwable seen, String otherwise) {
+  private static String describeWithAdvice(Throwable seen, String defaultAdvice) {
     String root = Causes.root(seen).toString();
     return root.strip().replaceAll("\\s+", " ").replaceFirst("\\.$", "")
         + ". "
-        + (isOfCodec(seen)
+        + (isCodecFailure(seen)
             ? "This process cannot load the library of the batch's compression codec. Keep its jar"
                 + " on the class path, set java.io.tmpdir to a folder that is writable and allows"
                 + " execution, and restart"
-            : otherwise);
+            : defaultAdvice);
   }
 }

@@ -31,143 +31,148 @@ public final class Fences {
    * A parent lane is checked again after a tenth of the time that the fence has waited, within
    * these limits.
    */
-  private static final long SOONEST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private static final long LATEST_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final long MAX_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
    * How far a group has read a parent lane.
    *
-   * @param finished its commit, or the start of the log if that is higher
-   * @param end the end of the log
+   * @param finishedOffset its commit, or the start of the log if that is higher
+   * @param endOffset the end of the log
    */
-  public record Progress(long finished, long end) {}
+  public record Progress(long finishedOffset, long endOffset) {}
 
   /** The fence that is the next record of a lane. */
   private static final class Next {
-    final int parent;
-    final long since = System.nanoTime();
+    final int parentLane;
+    final long waitingSinceNanos = System.nanoTime();
 
     /** The offset up to which the parent must be finished. */
-    long needed;
+    long requiredOffset;
 
-    long askAt = since;
-    @Nullable CompletableFuture<Progress> answer;
+    long nextLookupNanos = waitingSinceNanos;
+    @Nullable CompletableFuture<Progress> pendingLookup;
     boolean open;
 
     Next(Fence fence) {
-      parent = fence.parent();
-      needed = fence.position() + 1;
+      parentLane = fence.parent();
+      requiredOffset = fence.position() + 1;
     }
   }
 
-  private final IntFunction<CompletableFuture<Progress>> parents;
-  private final String who;
-  private final Map<Integer, Next> next = new HashMap<>();
+  private final IntFunction<CompletableFuture<Progress>> progressLookup;
+  private final String topicAndGroup;
+  private final Map<Integer, Next> fencesByLane = new HashMap<>();
 
   /**
    * The last known progress in each parent lane: every producer writes fences, and most then need
    * no request.
    */
-  private final Map<Integer, Long> finished = new HashMap<>();
+  private final Map<Integer, Long> finishedOffsetsByParent = new HashMap<>();
 
   private final OncePerMinute warnings = new OncePerMinute();
   private boolean ignored;
 
   /**
-   * @param parents starts a request that ends in bounded time
-   * @param who topic and group, for the log
+   * @param progressLookup starts a request that ends in bounded time
+   * @param topicAndGroup topic and group, for the log
    */
-  Fences(IntFunction<CompletableFuture<Progress>> parents, String who) {
-    this.parents = parents;
-    this.who = who;
+  Fences(IntFunction<CompletableFuture<Progress>> progressLookup, String topicAndGroup) {
+    this.progressLookup = progressLookup;
+    this.topicAndGroup = topicAndGroup;
   }
 
   /**
    * Turns fences off for a member that commits nothing, and would otherwise wait at them for ever.
    */
-  void ignore() {
+  void disable() {
     ignored = true;
   }
 
   /** Whether the next record of its lane may be handed out; if so, the caller does that. */
-  boolean pass(ConsumerRecord<byte[], byte[]> record) {
-    Fence fence = record.key() != null || record.value() != null || ignored ? null : fence(record);
+  boolean tryPass(ConsumerRecord<byte[], byte[]> record) {
+    Fence fence =
+        record.key() != null || record.value() != null || ignored ? null : parseFence(record);
     if (fence == null) {
       return true;
     }
-    Next waiting = next.computeIfAbsent(record.partition(), lane -> new Next(fence));
-    if (!waiting.open && finished.getOrDefault(fence.parent(), 0L) < waiting.needed) {
+    Next waiting = fencesByLane.computeIfAbsent(record.partition(), lane -> new Next(fence));
+    if (!waiting.open
+        && finishedOffsetsByParent.getOrDefault(fence.parent(), 0L) < waiting.requiredOffset) {
       return false;
     }
-    next.remove(record.partition());
+    fencesByLane.remove(record.partition());
     return true;
   }
 
-  private static @Nullable Fence fence(ConsumerRecord<byte[], byte[]> record) {
-    String mark = KafkaRecords.headers(record).get(Watermark.HEADER);
+  private static @Nullable Fence parseFence(ConsumerRecord<byte[], byte[]> record) {
+    String mark = KafkaRecords.decodeHeaders(record).get(Watermark.HEADER);
     return mark == null ? null : Fence.read(mark, record.partition()).orElse(null);
   }
 
   /** Whether a lane waits at a fence. */
-  boolean holds(int lane) {
-    Next fence = next.isEmpty() ? null : next.get(lane);
+  boolean isFenced(int lane) {
+    Next fence = fencesByLane.isEmpty() ? null : fencesByLane.get(lane);
     return fence != null && !fence.open;
   }
 
   /** The lanes whose next record is a closed fence, each with its parent. */
-  Map<Integer, Integer> waiting() {
+  Map<Integer, Integer> parentsOfFencedLanes() {
     Map<Integer, Integer> waiting = new TreeMap<>();
-    next.forEach(
+    fencesByLane.forEach(
         (lane, fence) -> {
           if (!fence.open) {
-            waiting.put(lane, fence.parent);
+            waiting.put(lane, fence.parentLane);
           }
         });
     return waiting;
   }
 
   /** Takes the answers that have arrived, and sends the requests that are due. */
-  void check(long now) {
-    if (next.isEmpty()) {
+  void checkParents(long now) {
+    if (fencesByLane.isEmpty()) {
       return;
     }
     Map<Integer, CompletableFuture<Progress>> asked = new HashMap<>();
-    for (Next fence : next.values()) {
-      CompletableFuture<Progress> answer = fence.answer;
-      if (answer == null && !fence.open && now - fence.askAt >= 0) {
-        fence.answer = asked.computeIfAbsent(fence.parent, parents::apply);
+    for (Next fence : fencesByLane.values()) {
+      CompletableFuture<Progress> answer = fence.pendingLookup;
+      if (answer == null && !fence.open && now - fence.nextLookupNanos >= 0) {
+        fence.pendingLookup = asked.computeIfAbsent(fence.parentLane, progressLookup::apply);
       } else if (answer != null && answer.isDone()) {
-        fence.answer = null;
-        fence.askAt =
-            now + Math.max(SOONEST_NANOS, Math.min(LATEST_NANOS, (now - fence.since) / 10));
-        take(fence, answer);
+        fence.pendingLookup = null;
+        fence.nextLookupNanos =
+            now
+                + Math.max(
+                    MIN_CHECK_INTERVAL_NANOS,
+                    Math.min(MAX_CHECK_INTERVAL_NANOS, (now - fence.waitingSinceNanos) / 10));
+        applyProgress(fence, answer);
       }
     }
   }
 
-  private void take(Next fence, CompletableFuture<Progress> answer) {
+  private void applyProgress(Next fence, CompletableFuture<Progress> answer) {
     try {
       Progress progress = answer.join();
       // A seal is stored before its fence. If the log ends sooner, it was truncated or is a copy.
-      fence.needed = Math.min(fence.needed, progress.end());
-      fence.open = progress.finished() >= fence.needed;
-      finished.put(fence.parent, progress.finished());
+      fence.requiredOffset = Math.min(fence.requiredOffset, progress.endOffset());
+      fence.open = progress.finishedOffset() >= fence.requiredOffset;
+      finishedOffsetsByParent.put(fence.parentLane, progress.finishedOffset());
     } catch (CompletionException e) {
       if (warnings.allows("lookup")) {
         LOG.warn(
             "New lanes of {} wait, since the look-up of lane {} fails; it is retried. Check that"
                 + " lane's leader and the group's coordinator: {}",
-            who,
-            fence.parent,
-            KafkaAnswers.cause(e).toString());
+            topicAndGroup,
+            fence.parentLane,
+            KafkaAnswers.unwrapCause(e).toString());
       }
     }
   }
 
   /** Forgets the fences of lanes whose fetched records were dropped. */
-  void drop(Set<Integer> lanes) {
-    next.keySet().removeAll(lanes);
-    finished.clear(); // the topic may have been recreated
+  void dropLanes(Set<Integer> lanes) {
+    fencesByLane.keySet().removeAll(lanes);
+    finishedOffsetsByParent.clear(); // the topic may have been recreated
   }
 }

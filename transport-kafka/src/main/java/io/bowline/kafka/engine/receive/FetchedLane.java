@@ -17,7 +17,7 @@ final class FetchedLane {
 
   private record Sized(ConsumerRecord<byte[], byte[]> record, long bytes) {}
 
-  final DrainRate rate = new DrainRate();
+  final DrainRate drainRate = new DrainRate();
   private final int lane;
   private final Deque<Sized> records = new ArrayDeque<>();
   private long bytes;
@@ -38,25 +38,25 @@ final class FetchedLane {
     return position;
   }
 
-  void continuesAt(OffsetAndMetadata next) {
+  void setPosition(OffsetAndMetadata next) {
     position = next;
   }
 
   /** Adds the records of one poll; the lane continues after them. */
   void add(List<ConsumerRecord<byte[], byte[]>> fetched) {
     for (ConsumerRecord<byte[], byte[]> record : fetched) {
-      long size = OVERHEAD_BYTES + (long) KafkaDelivery.size(record);
+      long size = OVERHEAD_BYTES + (long) KafkaDelivery.sizeOf(record);
       records.add(new Sized(record, size));
       bytes += size;
     }
     continueAfterLast();
   }
 
-  ConsumerRecord<byte[], byte[]> first() {
+  ConsumerRecord<byte[], byte[]> peekFirst() {
     return records.element().record;
   }
 
-  ConsumerRecord<byte[], byte[]> take() {
+  ConsumerRecord<byte[], byte[]> takeFirst() {
     Sized first = records.remove();
     bytes -= first.bytes;
     return first.record;
@@ -82,16 +82,16 @@ final class FetchedLane {
   /**
    * Whether the lane's records would be handed out before the broker answers a fetch of idle lanes.
    */
-  boolean isQuick(long now) {
-    return rate.drains(bytes, ReadAhead.FETCH_WAIT.toNanos(), now);
+  boolean isDrainingQuickly(long now) {
+    return drainRate.canDrainWithin(bytes, ReadAhead.FETCH_WAIT.toNanos(), now);
   }
 
   /**
    * Whether the lane has reached its share of memory, and has not fallen to three quarters of it
    * since.
    */
-  boolean isFull(long share) {
-    full = bytes >= share || (full && bytes > share - share / 4);
+  boolean isFull(long shareBytes) {
+    full = bytes >= shareBytes || (full && bytes > shareBytes - shareBytes / 4);
     return full;
   }
 
@@ -101,9 +101,9 @@ final class FetchedLane {
    *
    * @return whether any was dropped
    */
-  boolean trim(long most) {
+  boolean trimTo(long maxBytes) {
     long before = bytes;
-    while (bytes > most && records.size() > 1) {
+    while (bytes > maxBytes && records.size() > 1) {
       bytes -= records.removeLast().bytes;
     }
     if (bytes == before) {

@@ -23,7 +23,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 final class FetchedRecords {
   private static final long SLOW_AFTER_NANOS = 1_000_000_000;
 
-  private final HeldLanes held;
+  private final HeldLanes heldLanes;
   private final ReadAhead bounds;
   private final Fences fences;
 
@@ -31,84 +31,86 @@ final class FetchedRecords {
   private final Map<Integer, FetchedLane> lanes = new HashMap<>();
 
   /** The lanes that have records, in the order in which they are served. */
-  private final Deque<FetchedLane> turns = new ArrayDeque<>();
+  private final Deque<FetchedLane> laneQueue = new ArrayDeque<>();
 
-  private long lastQuickAt = System.nanoTime();
+  private long lastQuickDrainNanos = System.nanoTime();
 
-  FetchedRecords(HeldLanes held, ReadAhead bounds, Fences fences) {
+  FetchedRecords(HeldLanes heldLanes, ReadAhead bounds, Fences fences) {
     this.fences = fences;
-    this.held = held;
+    this.heldLanes = heldLanes;
     this.bounds = bounds;
   }
 
   /** Sets the position of a lane, after all added records. */
-  void continuesAt(int lane, OffsetAndMetadata position) {
+  void setPosition(int lane, OffsetAndMetadata position) {
     FetchedLane fetched = lanes.computeIfAbsent(lane, number -> new FetchedLane(number, position));
-    fetched.continuesAt(position);
+    fetched.setPosition(position);
     if (fetched.isEmpty()) {
-      held.nothingBefore(lane, position);
+      heldLanes.advancePosition(lane, position);
     }
   }
 
   /** The next offset to fetch of a lane that has a position. */
   OffsetAndMetadata position(int lane) {
-    return of(lane).position();
+    return requireLane(lane).position();
   }
 
   /** Adds records, at least one, to a lane that has a position. */
   void add(int lane, List<ConsumerRecord<byte[], byte[]>> records) {
-    FetchedLane fetched = of(lane);
+    FetchedLane fetched = requireLane(lane);
     if (fetched.isEmpty()) {
-      turns.add(fetched);
+      laneQueue.add(fetched);
     }
     fetched.add(records);
   }
 
-  boolean has(int lane) {
+  boolean hasRecords(int lane) {
     FetchedLane fetched = lanes.get(lane);
     return fetched != null && !fetched.isEmpty();
   }
 
   /**
    * Whether a lane that has a position should be paused. Not if it is {@linkplain
-   * FetchedLane#isQuick quick}: it would run dry while the broker holds back a fetch of the other,
-   * idle lanes.
+   * FetchedLane#isDrainingQuickly quick}: it would run dry while the broker holds back a fetch of
+   * the other, idle lanes.
    */
   boolean isFull(int lane, long now) {
-    FetchedLane fetched = of(lane);
-    return fetched.isFull(share()) && !fetched.isQuick(now);
+    FetchedLane fetched = requireLane(lane);
+    return fetched.isFull(bytesPerLane()) && !fetched.isDrainingQuickly(now);
   }
 
   /** Whether nothing should be fetched for a moment, which bounds the lanes that are not paused. */
-  boolean haveEnoughOfQuickLanes(long now) {
+  boolean areQuickLanesFull(long now) {
     long bytes = 0;
-    for (FetchedLane fetched : turns) {
-      bytes += fetched.isQuick(now) ? fetched.bytes() : 0;
+    for (FetchedLane fetched : laneQueue) {
+      bytes += fetched.isDrainingQuickly(now) ? fetched.bytes() : 0;
     }
     return bytes >= bounds.sharedBytes();
   }
 
   /** Whether records are waiting, and no lane has been drained quickly for a while. */
   boolean areTakenSlowly(long now) {
-    return !turns.isEmpty() && now - lastQuickAt > SLOW_AFTER_NANOS;
+    return !laneQueue.isEmpty() && now - lastQuickDrainNanos > SLOW_AFTER_NANOS;
   }
 
-  /** How much can be added before records are {@linkplain #trim trimmed}. */
+  /** How much can be added before records are {@linkplain #trimLargestLanes trimmed}. */
   long freeBytes() {
-    long free = bounds.mostBytes();
-    for (FetchedLane fetched : turns) {
+    long free = bounds.maxFetchedBytes();
+    for (FetchedLane fetched : laneQueue) {
       free -= fetched.bytes();
     }
     return free;
   }
 
   /** How many records {@link #handOut} could find. */
-  long ready(IntUnaryOperator room) {
+  long countReady(IntUnaryOperator room) {
     long ready = 0;
-    for (FetchedLane fetched : turns) {
+    for (FetchedLane fetched : laneQueue) {
       int lane = fetched.lane();
       long most =
-          fences.holds(lane) ? 0 : Math.min(room.applyAsInt(lane), held.untilSpanLimit(lane));
+          fences.isFenced(lane)
+              ? 0
+              : Math.min(room.applyAsInt(lane), heldLanes.remainingSpan(lane));
       ready += Math.max(0, Math.min(most, fetched.size()));
     }
     return ready;
@@ -118,28 +120,28 @@ final class FetchedRecords {
   void handOut(int max, IntUnaryOperator room, List<? super KafkaDelivery> found) {
     int left = max;
     long now = System.nanoTime();
-    for (int i = turns.size(); i > 0 && left > 0; i--) {
-      FetchedLane fetched = turns.remove();
+    for (int i = laneQueue.size(); i > 0 && left > 0; i--) {
+      FetchedLane fetched = laneQueue.remove();
       long before = fetched.bytes();
       left -= handOut(fetched, Math.min(left, room.applyAsInt(fetched.lane())), found);
-      fetched.rate.taken(before - fetched.bytes(), now);
-      if (fetched.isQuick(now)) {
-        lastQuickAt = now;
+      fetched.drainRate.recordHandedOut(before - fetched.bytes(), now);
+      if (fetched.isDrainingQuickly(now)) {
+        lastQuickDrainNanos = now;
       }
       if (fetched.isEmpty()) {
-        held.nothingBefore(fetched.lane(), fetched.position());
+        heldLanes.advancePosition(fetched.lane(), fetched.position());
       } else {
-        turns.add(fetched);
+        laneQueue.add(fetched);
       }
     }
   }
 
   private int handOut(FetchedLane fetched, int max, List<? super KafkaDelivery> found) {
-    long most = Math.min(max, held.untilSpanLimit(fetched.lane()));
+    long most = Math.min(max, heldLanes.remainingSpan(fetched.lane()));
     int count = 0;
-    for (; count < most && !fetched.isEmpty() && fences.pass(fetched.first()); count++) {
+    for (; count < most && !fetched.isEmpty() && fences.tryPass(fetched.peekFirst()); count++) {
       int size = fetched.sizeOfFirst();
-      found.add(Objects.requireNonNull(held.handOut(fetched.take())).sized(size));
+      found.add(Objects.requireNonNull(heldLanes.handOut(fetched.takeFirst())).cacheSize(size));
     }
     return count;
   }
@@ -150,18 +152,18 @@ final class FetchedRecords {
    * @param spared lanes that cannot be fetched again
    * @return the lanes whose position has moved back
    */
-  List<Integer> trim(Set<Integer> spared) {
+  List<Integer> trimLargestLanes(Set<Integer> spared) {
     long excess = -freeBytes();
     if (excess <= 0) {
       return List.of();
     }
-    List<FetchedLane> largestFirst = new ArrayList<>(turns);
+    List<FetchedLane> largestFirst = new ArrayList<>(laneQueue);
     largestFirst.sort(Comparator.comparingLong(FetchedLane::bytes).reversed());
-    long part = bounds.mostBytes() / turns.size();
+    long part = bounds.maxFetchedBytes() / laneQueue.size();
     List<Integer> trimmed = new ArrayList<>();
     for (FetchedLane fetched : largestFirst) {
       long before = fetched.bytes();
-      if (excess > 0 && !spared.contains(fetched.lane()) && fetched.trim(part)) {
+      if (excess > 0 && !spared.contains(fetched.lane()) && fetched.trimTo(part)) {
         excess -= before - fetched.bytes();
         trimmed.add(fetched.lane());
       }
@@ -170,17 +172,17 @@ final class FetchedRecords {
   }
 
   /** Drops the records and positions of these lanes. */
-  void drop(Set<Integer> gone) {
+  void dropLanes(Set<Integer> gone) {
     lanes.keySet().removeAll(gone);
-    fences.drop(gone);
-    turns.removeIf(fetched -> gone.contains(fetched.lane()));
+    fences.dropLanes(gone);
+    laneQueue.removeIf(fetched -> gone.contains(fetched.lane()));
   }
 
-  private long share() {
-    return Math.max(1, bounds.sharedBytes() / Math.max(1, turns.size()));
+  private long bytesPerLane() {
+    return Math.max(1, bounds.sharedBytes() / Math.max(1, laneQueue.size()));
   }
 
-  private FetchedLane of(int lane) {
+  private FetchedLane requireLane(int lane) {
     return Objects.requireNonNull(lanes.get(lane));
   }
 }

@@ -34,45 +34,45 @@ import org.apache.kafka.common.errors.UnknownMemberIdException;
  * is then one that was added later. An instance serves one call.
  */
 public final class FirstCommits {
-  private static final Duration POLL = Duration.ofMillis(50);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(50);
 
   private final Supplier<Admin> admin;
   private final String topic;
   private final String group;
-  private final Duration patience;
-  private final Supplier<Consumer<byte[], byte[]>> members;
-  private final String tried;
+  private final Duration timeout;
+  private final Supplier<Consumer<byte[], byte[]>> memberFactory;
+  private final String operation;
 
   /**
    * Prepares the first commit of a group.
    *
-   * @param patience the longest wait for one answer, and for joining the group
-   * @param members opens a consumer of the group
+   * @param timeout the longest wait for one answer, and for joining the group
+   * @param memberFactory opens a consumer of the group
    */
   public FirstCommits(
       Supplier<Admin> admin,
       SubscriptionSpec spec,
-      Duration patience,
-      Supplier<Consumer<byte[], byte[]>> members) {
+      Duration timeout,
+      Supplier<Consumer<byte[], byte[]>> memberFactory) {
     this.admin = admin;
     this.topic = spec.topic();
     this.group = spec.group();
-    this.patience = patience;
-    this.members = members;
-    this.tried = "Storing the start of group " + group + " in topic " + topic + " on Kafka";
+    this.timeout = timeout;
+    this.memberFactory = memberFactory;
+    this.operation = "Storing the start of group " + group + " in topic " + topic + " on Kafka";
   }
 
   /**
    * Commits the group's start positions. Returns false if the group already has commits for the
    * topic.
    */
-  public boolean store(int partitions, Optional<Instant> time) {
+  public boolean commitStart(int partitions, Optional<Instant> time) {
     if (hasCommits()) {
       return false; // an existing group needs no answer of each partition's leader
     }
-    Map<TopicPartition, OffsetAndMetadata> start = offsets(partitions, OffsetSpec.latest());
+    Map<TopicPartition, OffsetAndMetadata> start = fetchOffsets(partitions, OffsetSpec.latest());
     time.ifPresent(
-        at -> start.putAll(offsets(partitions, OffsetSpec.forTimestamp(at.toEpochMilli()))));
+        at -> start.putAll(fetchOffsets(partitions, OffsetSpec.forTimestamp(at.toEpochMilli()))));
     // The commits are checked after the offsets were read. These then precede the start of
     // every other member, so overwriting its commits skips nothing.
     if (hasCommits()) {
@@ -80,7 +80,7 @@ public final class FirstCommits {
     }
     try {
       KafkaAnswers.await(
-          admin.get().alterConsumerGroupOffsets(group, start).all(), patience, tried);
+          admin.get().alterConsumerGroupOffsets(group, start).all(), timeout, operation);
       return true;
     } catch (TransportException e) {
       if (e.getCause() instanceof UnknownMemberIdException) {
@@ -93,8 +93,8 @@ public final class FirstCommits {
   private boolean hasCommits() {
     return KafkaAnswers.await(
             admin.get().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata(group),
-            patience,
-            tried)
+            timeout,
+            operation)
         .entrySet()
         .stream()
         .anyMatch(commit -> commit.getValue() != null && commit.getKey().topic().equals(topic));
@@ -104,17 +104,18 @@ public final class FirstCommits {
    * Looks up an offset of each partition, leaving out those that have none. Open transactions count
    * as not yet written.
    */
-  private Map<TopicPartition, OffsetAndMetadata> offsets(int partitions, OffsetSpec which) {
+  private Map<TopicPartition, OffsetAndMetadata> fetchOffsets(int partitions, OffsetSpec which) {
     Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
     for (int lane = 0; lane < partitions; lane++) {
       wanted.put(new TopicPartition(topic, lane), which);
     }
     ListOffsetsOptions options = new ListOffsetsOptions(IsolationLevel.READ_COMMITTED);
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-    KafkaAnswers.onceKnown(
-            patience,
+    KafkaAnswers.retryWhileTopicUnknown(
+            timeout,
             () ->
-                KafkaAnswers.await(admin.get().listOffsets(wanted, options).all(), patience, tried))
+                KafkaAnswers.await(
+                    admin.get().listOffsets(wanted, options).all(), timeout, operation))
         .forEach(
             (partition, found) -> {
               if (found.offset() >= 0) {
@@ -129,18 +130,18 @@ public final class FirstCommits {
    * member may commit.
    */
   private boolean commitAsMember(Map<TopicPartition, OffsetAndMetadata> start) {
-    long end = System.nanoTime() + patience.toNanos();
-    try (Consumer<byte[], byte[]> member = members.get()) {
+    long end = System.nanoTime() + timeout.toNanos();
+    try (Consumer<byte[], byte[]> member = memberFactory.get()) {
       AtomicBoolean joined = new AtomicBoolean();
       member.subscribe(List.of(topic), new ReadingNothing(member, joined));
       while (System.nanoTime() - end < 0) {
-        member.poll(POLL);
+        member.poll(POLL_TIMEOUT);
         if (joined.get()) {
           if (hasCommits()) {
             return false;
           }
           try {
-            member.commitSync(start, patience);
+            member.commitSync(start, timeout);
             return true;
           } catch (RebalanceInProgressException | CommitFailedException again) {
             // The next poll joins the group again.
@@ -148,12 +149,12 @@ public final class FirstCommits {
         }
       }
     } catch (KafkaException e) {
-      throw KafkaVerdicts.exception(Moment.POLLED, tried, e);
+      throw KafkaVerdicts.toTransportException(Moment.POLLED, operation, e);
     }
     throw new TransportException(
         Verdict.UNKNOWN,
         "%s failed: its other members did not finish a rebalance within %s. Start again, or raise the connect timeout"
-            .formatted(tried, patience));
+            .formatted(operation, timeout));
   }
 
   private record ReadingNothing(Consumer<byte[], byte[]> member, AtomicBoolean joined)

@@ -20,11 +20,11 @@ final class HeldLanes {
 
   private final String topic;
   private final long maxSpan;
-  private final Map<Integer, PartitionProgress> held = new HashMap<>();
+  private final Map<Integer, PartitionProgress> progressByLane = new HashMap<>();
   private final Map<Integer, Map<Long, Integer>> earlierAttempts = new HashMap<>();
-  private long assignments;
-  private String note = "";
-  private boolean commits = true;
+  private long lastGeneration;
+  private String commitMetadata = "";
+  private boolean commitsEnabled = true;
 
   /**
    * @param maxSpan the most offsets of a lane between the oldest message that was not accepted and
@@ -38,7 +38,7 @@ final class HeldLanes {
 
   /** Begins a new assignment of each of these lanes. */
   void assign(Set<Integer> lanes) {
-    lanes.forEach(lane -> held.put(lane, new PartitionProgress(++assignments)));
+    lanes.forEach(lane -> progressByLane.put(lane, new PartitionProgress(++lastGeneration)));
   }
 
   /**
@@ -46,20 +46,20 @@ final class HeldLanes {
    *
    * @param isCommitted false if it has yet to be committed
    */
-  void startsAt(int lane, long offset, boolean isCommitted) {
-    Objects.requireNonNull(held.get(lane)).startsAt(offset, isCommitted);
+  void setStartOffset(int lane, long offset, boolean isCommitted) {
+    Objects.requireNonNull(progressByLane.get(lane)).setStartOffset(offset, isCommitted);
   }
 
   /** Ends the assignment of these lanes; their deliveries can no longer be settled. */
   void drop(Set<Integer> lanes) {
     for (int lane : lanes) {
-      PartitionProgress ended = held.remove(lane);
+      PartitionProgress ended = progressByLane.remove(lane);
       if (ended != null) {
         // The remembered attempts are bounded by the number of lanes and of unsettled
         // deliveries.
         Map<Long, Integer> attempts = new HashMap<>(earlierAttempts.getOrDefault(lane, Map.of()));
-        attempts.keySet().removeIf(offset -> offset < ended.reached());
-        attempts.putAll(ended.open());
+        attempts.keySet().removeIf(offset -> offset < ended.lowestUnacceptedOffset());
+        attempts.putAll(ended.openAttemptsByOffset());
         earlierAttempts.put(lane, attempts);
       }
     }
@@ -75,28 +75,28 @@ final class HeldLanes {
 
   /** Forgets all lanes, also those that were revoked earlier. */
   void forgetAll() {
-    held.clear();
+    progressByLane.clear();
     earlierAttempts.clear();
   }
 
   /** The assigned lanes. */
   Set<Integer> lanes() {
-    return new HashSet<>(held.keySet());
+    return new HashSet<>(progressByLane.keySet());
   }
 
-  boolean holds(int lane) {
-    return held.containsKey(lane);
+  boolean isAssigned(int lane) {
+    return progressByLane.containsKey(lane);
   }
 
   /** Hands out a fetched record; null if its lane was revoked. */
   @Nullable KafkaDelivery handOut(ConsumerRecord<byte[], byte[]> record) {
-    PartitionProgress progress = held.get(record.partition());
+    PartitionProgress progress = progressByLane.get(record.partition());
     if (progress == null) {
       return null;
     }
     int attempt = 1 + takeEarlierAttempts(record);
-    progress.handedOut(record.offset(), attempt);
-    progress.readFrom(record.leaderEpoch());
+    progress.markHandedOut(record.offset(), attempt);
+    progress.updateLeaderEpoch(record.leaderEpoch());
     return new KafkaDelivery(record, progress.generation(), attempt);
   }
 
@@ -114,11 +114,11 @@ final class HeldLanes {
    * Records that all records below this offset were handed out; other offsets below it have no
    * record.
    */
-  void nothingBefore(int lane, OffsetAndMetadata next) {
-    PartitionProgress progress = held.get(lane);
+  void advancePosition(int lane, OffsetAndMetadata next) {
+    PartitionProgress progress = progressByLane.get(lane);
     if (progress != null) {
-      progress.nothingBefore(next.offset());
-      progress.readFrom(next.leaderEpoch());
+      progress.advancePosition(next.offset());
+      progress.updateLeaderEpoch(next.leaderEpoch());
     }
   }
 
@@ -126,65 +126,67 @@ final class HeldLanes {
    * Whether a delivery can be settled: it was handed out during the present assignment, and is not
    * settled.
    */
-  boolean isOurs(KafkaDelivery delivery) {
-    PartitionProgress progress = held.get(delivery.lane());
+  boolean canSettle(KafkaDelivery delivery) {
+    PartitionProgress progress = progressByLane.get(delivery.lane());
     return progress != null && progress.isOpen(delivery.generation(), delivery.offset());
   }
 
   /** Marks a delivery as accepted; false if it can no longer be settled. */
-  boolean succeeded(KafkaDelivery delivery) {
-    PartitionProgress progress = held.get(delivery.lane());
-    return progress != null && progress.succeeded(delivery.generation(), delivery.offset());
+  boolean markAccepted(KafkaDelivery delivery) {
+    PartitionProgress progress = progressByLane.get(delivery.lane());
+    return progress != null && progress.markAccepted(delivery.generation(), delivery.offset());
   }
 
   /** Whether a lane has reached its span limit. */
-  boolean atSpanLimit(int lane) {
-    return untilSpanLimit(lane) <= 0;
+  boolean isAtSpanLimit(int lane) {
+    return remainingSpan(lane) <= 0;
   }
 
   /** How many more offsets of a lane may be handed out. */
-  long untilSpanLimit(int lane) {
-    PartitionProgress progress = held.get(lane);
+  long remainingSpan(int lane) {
+    PartitionProgress progress = progressByLane.get(lane);
     return maxSpan - (progress == null ? 0 : progress.span());
   }
 
   /** Nothing is committed from now on, not even where a lane starts. */
-  void commitNothing() {
-    commits = false;
+  void disableCommits() {
+    commitsEnabled = false;
   }
 
   /** The offsets that have to be committed. */
-  Map<TopicPartition, OffsetAndMetadata> committable() {
-    if (!commits) {
+  Map<TopicPartition, OffsetAndMetadata> committableOffsets() {
+    if (!commitsEnabled) {
       return Map.of();
     }
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
-    held.forEach(
+    progressByLane.forEach(
         (lane, progress) ->
             progress
-                .committable()
-                .ifPresent(offset -> offsets.put(partition(lane), withEpoch(progress, offset))));
+                .committableOffset()
+                .ifPresent(offset -> offsets.put(toPartition(lane), withEpoch(progress, offset))));
     return offsets;
   }
 
   /**
-   * What to run when these offsets of {@link #committable} are committed. It has no effect on a
-   * later assignment of a lane, whose offsets may belong to other messages.
+   * What to run when these offsets of {@link #committableOffsets} are committed. It has no effect
+   * on a later assignment of a lane, whose offsets may belong to other messages.
    */
-  Runnable onceCommitted(Map<TopicPartition, OffsetAndMetadata> offsets) {
+  Runnable createCommitCallback(Map<TopicPartition, OffsetAndMetadata> offsets) {
     Map<PartitionProgress, Long> reached = new HashMap<>();
     offsets.forEach(
         (partition, offset) ->
-            reached.put(Objects.requireNonNull(held.get(partition.partition())), offset.offset()));
-    return () -> reached.forEach(PartitionProgress::committed);
+            reached.put(
+                Objects.requireNonNull(progressByLane.get(partition.partition())),
+                offset.offset()));
+    return () -> reached.forEach(PartitionProgress::markCommitted);
   }
 
   /** Sets the metadata of the commits from now on. */
-  void note(String metadata) {
-    note = metadata;
+  void setCommitMetadata(String metadata) {
+    commitMetadata = metadata;
   }
 
-  TopicPartition partition(int lane) {
+  TopicPartition toPartition(int lane) {
     return new TopicPartition(topic, lane);
   }
 
@@ -193,6 +195,6 @@ final class HeldLanes {
    * offset.
    */
   private OffsetAndMetadata withEpoch(PartitionProgress progress, long offset) {
-    return new OffsetAndMetadata(offset, progress.leaderEpoch(), note);
+    return new OffsetAndMetadata(offset, progress.leaderEpoch(), commitMetadata);
   }
 }

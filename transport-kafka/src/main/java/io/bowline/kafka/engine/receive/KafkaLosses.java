@@ -11,60 +11,60 @@ import org.apache.kafka.common.Uuid;
  */
 public final class KafkaLosses {
   /** Limits incident ids to 52 bits, so that they stay exact as JSON numbers. */
-  private static final long INCIDENT_BITS = (1L << 52) - 1;
+  private static final long INCIDENT_ID_MASK = (1L << 52) - 1;
 
   private KafkaLosses() {}
 
   /** The loss when the log begins after the next offset to read. */
-  public static Loss retention(Uuid topic, int lane, long position, LaneLookup.Log log) {
+  public static Loss byRetention(Uuid topic, int lane, long position, LaneLookup.Log log) {
     return new Loss(
         lane,
         Cause.RETENTION,
-        incident(topic, Cause.RETENTION, position),
-        log.oldest() - position,
+        computeIncidentId(topic, Cause.RETENTION, position),
+        log.oldestOffset() - position,
         ("retention deleted offsets %d to %d before the group had processed them; the count"
              + " includes any transaction markers and compacted records. Reading continues at %d."
              + " Raise the topic's retention, or find out why the group fell behind")
-            .formatted(position, log.oldest() - 1, log.oldest()));
+            .formatted(position, log.oldestOffset() - 1, log.oldestOffset()));
   }
 
   /**
    * The loss when the next offset to read is not part of the log. Each truncation has its own
    * leader epoch.
    */
-  public static Loss truncation(Uuid topic, int lane, long position, LaneLookup.Log log) {
+  public static Loss byTruncation(Uuid topic, int lane, long position, LaneLookup.Log log) {
     long epoch = log.leaderEpoch().map(Integer::longValue).orElse(position);
     return new Loss(
         lane,
         Cause.TRUNCATION,
-        incident(topic, Cause.TRUNCATION, epoch),
+        computeIncidentId(topic, Cause.TRUNCATION, epoch),
         0,
         ("the log was cut back below offset %d, the next one to read, by an unclean leader"
              + " election, a restore or a new topic of the same name. It is not known whether it"
              + " had unread messages. Reading continues at %d, the oldest offset, so messages may"
              + " be redelivered, and gaps in this lane may include handled messages. Check"
              + " unclean.leader.election.enable, and have the senders resend")
-            .formatted(position, log.oldest()));
+            .formatted(position, log.oldestOffset()));
   }
 
   /**
    * The loss when the group read an earlier topic of this name. Even a member without a backlog
    * cannot know what was written after its last fetch.
    */
-  public static Loss deletion(Uuid topic, int lane, LaneLookup.Log log) {
+  public static Loss byDeletion(Uuid topic, int lane, LaneLookup.Log log) {
     return new Loss(
         lane,
         Cause.DELETION,
-        incident(topic, Cause.DELETION, 0),
+        computeIncidentId(topic, Cause.DELETION, 0),
         0,
         ("the topic was deleted and created again, and has the id %s now. It is not known whether"
                 + " the deleted one had unread messages. Reading continues at %d, the oldest"
                 + " offset. If the senders were still writing, have them resend")
-            .formatted(topic, log.oldest()));
+            .formatted(topic, log.oldestOffset()));
   }
 
-  private static long incident(Uuid topic, Cause cause, long number) {
+  private static long computeIncidentId(Uuid topic, Cause cause, long number) {
     long kind = cause == Cause.RETENTION ? 0 : cause == Cause.TRUNCATION ? 1 : 2;
-    return (topic.getLeastSignificantBits() ^ (kind << 50) ^ number) & INCIDENT_BITS;
+    return (topic.getLeastSignificantBits() ^ (kind << 50) ^ number) & INCIDENT_ID_MASK;
   }
 }

@@ -58,10 +58,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSubscription.class);
 
   /** The pause after an exception from which the client may recover. */
-  private static final long AFTER_TROUBLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The longest poll of the client, which does not return when lanes are assigned. */
-  private static final long LONGEST_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The longest poll while a lane waits for its position, or a quickly drained lane for memory. */
   private static final long WAITING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -70,30 +70,30 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private static final long BACKLOG_BYTES = 64 << 10;
 
   /** The longest wait for a replaced client to leave the group. */
-  private static final Duration LEAVING = Duration.ofSeconds(5);
+  private static final Duration LEAVE_GROUP_TIMEOUT = Duration.ofSeconds(5);
 
-  private final Supplier<Consumer<byte[], byte[]>> clients;
+  private final Supplier<Consumer<byte[], byte[]>> clientFactory;
   private Consumer<byte[], byte[]> consumer;
   private final SubscriptionSpec spec;
-  private final Duration patience;
-  private final TopicWatch watch;
+  private final Duration brokerTimeout;
+  private final TopicWatch topicWatch;
 
   /** The id of the topic whose offsets are committed. */
-  private Uuid read;
+  private Uuid topicId;
 
-  private final String who;
+  private final String topicAndGroup;
   private final HeldLanes lanes;
   private final ReadAhead readAhead;
   private final MemoryBudget.Share memory;
-  private final PolledValues values = new PolledValues();
-  private final FetchedRecords fetched;
+  private final PolledValues polledValues = new PolledValues();
+  private final FetchedRecords fetchedRecords;
   private final Fences fences;
   private OffsetCommits commits;
   private final StartPositions positions;
   private final Rebalances rebalances;
-  private PausedLanes paused;
+  private PausedLanes pausedLanes;
   private final Compaction compaction;
-  private final ClockWatch clock;
+  private final ClockWatch clockWatch;
   private final FailedPolls failedPolls;
   private final ReadFailures readFailures;
   private final OncePerMinute warnings = new OncePerMinute();
@@ -112,8 +112,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * @param clients opens a client with this deserializer of values; another one is needed for a
    *     topic that was created again
    * @param memory for reading ahead; closed with this
-   * @param patience the longest wait for an answer of the broker
-   * @param watch of the topic; closed with this
+   * @param brokerTimeout the longest wait for an answer of the broker
+   * @param topicWatch of the topic; closed with this
    */
   public KafkaSubscription(
       Function<Deserializer<byte[]>, Consumer<byte[], byte[]>> clients,
@@ -121,53 +121,54 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       ReadAhead readAhead,
       MemoryBudget.Share memory,
       LaneListener listener,
-      Duration patience,
-      TopicWatch watch,
+      Duration brokerTimeout,
+      TopicWatch topicWatch,
       Function<Set<Integer>, Map<Integer, LaneLookup>> lookups,
       SilentLanes silent,
       Compaction compaction,
-      ClockWatch clock,
+      ClockWatch clockWatch,
       IntFunction<CompletableFuture<Fences.Progress>> parents) {
     this.memory = memory;
-    this.clients = () -> clients.apply(values);
+    this.clientFactory = () -> clients.apply(polledValues);
     this.compaction = compaction;
-    this.clock = clock;
+    this.clockWatch = clockWatch;
     this.spec = spec;
-    this.patience = patience;
-    this.watch = watch;
-    this.read = watch.id();
-    who = "topic " + spec.topic() + " group " + spec.group();
+    this.brokerTimeout = brokerTimeout;
+    this.topicWatch = topicWatch;
+    this.topicId = topicWatch.id();
+    topicAndGroup = "topic " + spec.topic() + " group " + spec.group();
     lanes = new HeldLanes(spec.topic(), spec.maxSpan());
-    lanes.note(watch.commit(read));
+    lanes.setCommitMetadata(topicWatch.commitMetadata(topicId));
     this.readAhead = readAhead;
-    fences = new Fences(parents, who);
-    fetched = new FetchedRecords(lanes, readAhead, fences);
-    positions = new StartPositions(lookups, watch, who);
+    fences = new Fences(parents, topicAndGroup);
+    fetchedRecords = new FetchedRecords(lanes, readAhead, fences);
+    positions = new StartPositions(lookups, topicWatch, topicAndGroup);
     failedPolls = new FailedPolls(spec.topic());
-    readFailures = new ReadFailures(watch, positions, failedPolls, silent, who);
-    rebalances = new Rebalances(this, listener, who);
-    use(this.clients.get());
+    readFailures = new ReadFailures(topicWatch, positions, failedPolls, silent, topicAndGroup);
+    rebalances = new Rebalances(this, listener, topicAndGroup);
+    attachClient(this.clientFactory.get());
   }
 
-  private void use(Consumer<byte[], byte[]> client) {
+  private void attachClient(Consumer<byte[], byte[]> client) {
     consumer = client;
-    commits = new OffsetCommits(client, lanes, who, spec.commitInterval());
-    paused = new PausedLanes(client, lanes, fetched, readAhead);
+    commits = new OffsetCommits(client, lanes, topicAndGroup, spec.commitInterval());
+    pausedLanes = new PausedLanes(client, lanes, fetchedRecords, readAhead);
   }
 
   /** Joins the group, with the next poll. */
   public void start() {
     consumer.subscribe(List.of(spec.topic()), rebalances);
-    readFailures.joining(System.nanoTime());
-    compaction.begin(System.nanoTime());
-    memory.count(() -> heldBytes, readAhead.responseBytes() + readAhead.clientBytes());
+    readFailures.onJoinStarted(System.nanoTime());
+    compaction.resetAndReadPolicy(System.nanoTime());
+    memory.trackUsage(
+        () -> heldBytes, readAhead.responseBytes() + readAhead.maxClientBufferBytes());
   }
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
     List<Delivery> found = poll(max, lane -> max, timeout);
-    if (found.isEmpty() && !rebalances.running() && !Thread.currentThread().isInterrupted()) {
-      orEnd(commits::commit);
+    if (found.isEmpty() && !rebalances.isInProgress() && !Thread.currentThread().isInterrupted()) {
+      runOrEndSubscription(commits::commit);
     }
     return found;
   }
@@ -178,17 +179,17 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       throw failure;
     }
     if (closed) {
-      throw new IllegalStateException("The subscription to " + who + " is closed");
+      throw new IllegalStateException("The subscription to " + topicAndGroup + " is closed");
     }
     List<Delivery> found = new ArrayList<>();
-    if (rebalances.running()) {
+    if (rebalances.isInProgress()) {
       return found;
     }
     long end = System.nanoTime() + timeout.toNanos();
     while (found.isEmpty() && !Thread.currentThread().isInterrupted()) {
-      orEnd(clock::requireNotSetBack);
-      orEnd(() -> commits.commitIfDue(System.nanoTime()));
-      gather(max, room, end, found);
+      runOrEndSubscription(clockWatch::requireNotSetBack);
+      runOrEndSubscription(() -> commits.commitIfDue(System.nanoTime()));
+      fetchAndHandOut(max, room, end, found);
       if (end - System.nanoTime() <= 0) {
         break;
       }
@@ -198,12 +199,12 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   @Override
   public int laneCount() {
-    return Math.max(readAhead.lanes(), watch.lanes());
+    return Math.max(readAhead.lanes(), topicWatch.laneCount());
   }
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    if (lanes.atSpanLimit(lane)) {
+    if (lanes.isAtSpanLimit(lane)) {
       return Optional.of(
           String.format(
               Locale.ROOT,
@@ -215,7 +216,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   @Override
   public Map<Integer, Integer> fencedLanes() {
-    return fences.waiting();
+    return fences.parentsOfFencedLanes();
   }
 
   @Override
@@ -224,9 +225,9 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       return Optional.empty();
     }
     Map<Integer, Long> read = new HashMap<>();
-    for (int lane : held()) {
-      if (isRead(lane) && !positions.waits(lane)) {
-        read.put(lane, fetched.position(lane).offset());
+    for (int lane : assignedLanes()) {
+      if (isFetching(lane) && !positions.isWaiting(lane)) {
+        read.put(lane, fetchedRecords.position(lane).offset());
       }
     }
     return readFailures.describe(read, System.nanoTime());
@@ -234,21 +235,21 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   @Override
   public void beginDryRun() {
-    lanes.commitNothing();
-    fences.ignore();
+    lanes.disableCommits();
+    fences.disable();
   }
 
-  private void followTopic() {
-    watch.checkIfDue();
-    Uuid id = watch.id();
-    if (id.equals(read)) {
+  private void handleTopicRecreation() {
+    topicWatch.checkIfDue();
+    Uuid id = topicWatch.id();
+    if (id.equals(topicId)) {
       return;
     }
-    if (!read.equals(Uuid.ZERO_UUID)) { // zero: brokers had no ids before an upgrade
+    if (!topicId.equals(Uuid.ZERO_UUID)) { // zero: brokers had no ids before an upgrade
       replaceClient();
     }
-    read = id;
-    lanes.note(watch.commit(id));
+    topicId = id;
+    lanes.setCommitMetadata(topicWatch.commitMetadata(id));
   }
 
   /**
@@ -256,60 +257,62 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * taken a leader epoch of the old topic from a commit, and would ignore the new leaders for good.
    */
   private void replaceClient() {
-    Consumer<byte[], byte[]> next = clients.get();
-    LOG.info("{}: the topic was deleted and created again; joining the group again", who);
-    Set<Integer> gone = held();
-    drop(gone);
+    Consumer<byte[], byte[]> next = clientFactory.get();
+    LOG.info("{}: the topic was deleted and created again; joining the group again", topicAndGroup);
+    Set<Integer> gone = assignedLanes();
+    dropLanes(gone);
     lanes.forgetAll();
-    rebalances.deleted(gone);
+    rebalances.reportTopicDeleted(gone);
     try {
-      closeClient(LEAVING);
+      closeClient(LEAVE_GROUP_TIMEOUT);
     } catch (RuntimeException e) {
-      LOG.debug("The replaced consumer of {} failed to close", who, e);
+      LOG.debug("The replaced consumer of {} failed to close", topicAndGroup, e);
     }
-    use(next);
+    attachClient(next);
     start();
   }
 
-  private void gather(int max, IntUnaryOperator room, long end, List<Delivery> found) {
+  private void fetchAndHandOut(
+      int max, IntUnaryOperator room, long deadlineNanos, List<Delivery> found) {
     long now = System.nanoTime();
-    long wait = Math.max(0, Math.min(end - now, commits.untilDue(now)));
-    fences.check(now);
-    readAhead.resize(memory.bytes(), fetched.areTakenSlowly(now));
-    if (max > 0 && fetched.ready(room) > 0) {
+    long wait = Math.max(0, Math.min(deadlineNanos - now, commits.nanosUntilDue(now)));
+    fences.checkParents(now);
+    readAhead.resize(memory.currentLimitBytes(), fetchedRecords.areTakenSlowly(now));
+    if (max > 0 && fetchedRecords.countReady(room) > 0) {
       wait = 0;
     }
-    boolean fetches = max == 0 || !fetched.haveEnoughOfQuickLanes(now);
+    boolean fetches = max == 0 || !fetchedRecords.areQuickLanesFull(now);
     if (fetches) {
-      fetchResponse(wanted(max, room), wait);
+      fetchResponse(lanesToFetch(max, room), wait);
     } else {
       LockSupport.parkNanos(Math.min(WAITING_POLL_NANOS, wait));
     }
-    fetched.handOut(max, room, found);
+    fetchedRecords.handOut(max, room, found);
     if (fetches) {
-      orEnd(this::trim);
+      runOrEndSubscription(this::trimFetchedRecords);
     }
-    long stored = readAhead.mostBytes() - fetched.freeBytes();
-    heldBytes = stored == 0 ? 0 : stored + readAhead.responseBytes() + paused.keptBytes();
+    long stored = readAhead.maxFetchedBytes() - fetchedRecords.freeBytes();
+    heldBytes =
+        stored == 0 ? 0 : stored + readAhead.responseBytes() + pausedLanes.estimateRetainedBytes();
   }
 
   /**
    * The lanes to fetch. Trimming leaves a record in each lane, which can exceed the bound if they
    * are many. Then a lane is fetched only if that is the only way to deliver anything.
    */
-  private IntPredicate wanted(int max, IntUnaryOperator room) {
-    if (max == 0 || fetched.freeBytes() >= 0) {
+  private IntPredicate lanesToFetch(int max, IntUnaryOperator room) {
+    if (max == 0 || fetchedRecords.freeBytes() >= 0) {
       return lane -> max > 0;
     }
-    boolean starved = fetched.ready(room) == 0;
-    return lane -> starved && !fetched.has(lane) && room.applyAsInt(lane) > 0;
+    boolean starved = fetchedRecords.countReady(room) == 0;
+    return lane -> starved && !fetchedRecords.hasRecords(lane) && room.applyAsInt(lane) > 0;
   }
 
-  private void orEnd(Runnable call) {
+  private void runOrEndSubscription(Runnable call) {
     try {
       call.run();
     } catch (RuntimeException e) {
-      throw ended(e);
+      throw endSubscription(e);
     }
   }
 
@@ -319,12 +322,12 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    */
   private void fetchResponse(IntPredicate wanted, long waitNanos) {
     long wait = waitNanos;
-    long free = fetched.freeBytes();
+    long free = fetchedRecords.freeBytes();
     long added;
     do {
-      fetch(wanted, wait);
+      pollClient(wanted, wait);
       wait = 0;
-      added = free - fetched.freeBytes();
+      added = free - fetchedRecords.freeBytes();
       free -= added;
     } while (added >= BACKLOG_BYTES && added <= free);
   }
@@ -332,146 +335,152 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   /**
    * Polls the client, which also lets it take part in the group, and stores the fetched records.
    */
-  private void fetch(IntPredicate wanted, long waitNanos) {
+  private void pollClient(IntPredicate wanted, long waitNanos) {
     try {
-      followTopic();
+      handleTopicRecreation();
       long now = System.nanoTime();
-      positions.decide(now, fetched::has).forEach(this::continueAt);
-      long longest = positions.anyWaits() ? WAITING_POLL_NANOS : LONGEST_POLL_NANOS;
-      paused.update(
-          positions::waits,
-          lane -> fetched.isFull(lane, now) || !wanted.test(lane) || failedPolls.rests(lane, now));
-      values.reset(readAhead.pollBytes());
+      positions.resolveStarts(now, fetchedRecords::hasRecords).forEach(this::seekToStart);
+      long longest = positions.hasWaitingLanes() ? WAITING_POLL_NANOS : MAX_POLL_NANOS;
+      pausedLanes.update(
+          positions::isWaiting,
+          lane ->
+              fetchedRecords.isFull(lane, now)
+                  || !wanted.test(lane)
+                  || failedPolls.isBackingOff(lane, now));
+      polledValues.reset(readAhead.maxPollBytes());
       // The timeout is rounded up: the client does not wait for a part of a millisecond, so the
       // caller would spin.
-      store(consumer.poll(Duration.ofMillis((Math.min(longest, waitNanos) + 999_999) / 1_000_000)));
+      storeRecords(
+          consumer.poll(Duration.ofMillis((Math.min(longest, waitNanos) + 999_999) / 1_000_000)));
     } catch (InterruptException e) {
       // The exception has set the interrupt flag, which ends the caller's loop.
-      LOG.debug("A poll was interrupted: {}", who);
+      LOG.debug("A poll was interrupted: {}", topicAndGroup);
     } catch (OffsetOutOfRangeException e) {
-      e.offsetOutOfRangePartitions().forEach(this::rejected);
+      e.offsetOutOfRangePartitions().forEach(this::onOffsetOutOfRange);
     } catch (RuntimeException e) {
-      trouble(e, waitNanos);
+      onPollFailure(e, waitNanos);
     } catch (Error e) {
-      if (!FailedPolls.isOfCodec(e)) {
+      if (!FailedPolls.isCodecFailure(e)) {
         throw e;
       }
-      trouble(e, waitNanos);
+      onPollFailure(e, waitNanos);
     }
   }
 
-  private void store(ConsumerRecords<byte[], byte[]> records) {
+  private void storeRecords(ConsumerRecords<byte[], byte[]> records) {
     long now = System.nanoTime();
-    paused.polled(records);
+    pausedLanes.onPolled(records);
     Set<Integer> cut = new HashSet<>();
     for (TopicPartition partition : records.partitions()) {
       int lane = partition.partition();
-      if (isRead(lane)) {
+      if (isFetching(lane)) {
         List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
-        List<ConsumerRecord<byte[], byte[]>> complete = values.complete(polled);
+        List<ConsumerRecord<byte[], byte[]>> complete = polledValues.completePrefix(polled);
         if (!complete.isEmpty()) {
-          fetched.add(lane, complete);
+          fetchedRecords.add(lane, complete);
         }
         if (complete.size() < polled.size()) {
           cut.add(lane);
         }
-        readFailures.advanced(lane, now);
+        readFailures.onLaneAdvanced(lane, now);
       }
     }
-    ReadPositions.after(records, consumer)
+    ReadPositions.afterPoll(records, consumer)
         .forEach(
             (partition, next) -> {
               int lane = partition.partition();
-              if (isRead(lane) && !cut.contains(lane)) {
-                if (next.offset() > fetched.position(lane).offset()) {
-                  fetched.continuesAt(lane, next);
-                  readFailures.advanced(lane, now);
+              if (isFetching(lane) && !cut.contains(lane)) {
+                if (next.offset() > fetchedRecords.position(lane).offset()) {
+                  fetchedRecords.setPosition(lane, next);
+                  readFailures.onLaneAdvanced(lane, now);
                 }
-                compaction.fetched(lane, records.records(partition).size(), next.offset(), now);
+                compaction.onFetched(lane, records.records(partition).size(), next.offset(), now);
               }
             });
     cut.forEach(this::fetchAgain);
   }
 
-  private void trim() {
-    fetched.trim(positions.waiting()).forEach(this::fetchAgain);
+  private void trimFetchedRecords() {
+    fetchedRecords.trimLargestLanes(positions.waitingLanes()).forEach(this::fetchAgain);
   }
 
   /** Continues after the records of a lane that were kept. */
   private void fetchAgain(int lane) {
-    paused.rewind(lane);
-    compaction.startsAt(lane, fetched.position(lane).offset());
+    pausedLanes.rewind(lane);
+    compaction.setPosition(lane, fetchedRecords.position(lane).offset());
   }
 
   /**
    * Whether a lane is assigned and being fetched. Only then is the client's position in it
    * meaningful.
    */
-  private boolean isRead(int lane) {
-    return lanes.holds(lane) && paused.isRead(lane);
+  private boolean isFetching(int lane) {
+    return lanes.isAssigned(lane) && pausedLanes.isFetching(lane);
   }
 
-  private void rejected(TopicPartition partition, long position) {
+  private void onOffsetOutOfRange(TopicPartition partition, long position) {
     int lane = partition.partition();
     // A rebalance may have revoked the lane.
-    if (lanes.holds(lane) && !(position == PausedLanes.NOWHERE && paused.evicted(lane))) {
-      positions.rejected(lane, position, System.nanoTime());
-      failedPolls.drop(Set.of(lane));
-      paused.park(Set.of(lane));
+    if (lanes.isAssigned(lane)
+        && !(position == PausedLanes.EVICTION_OFFSET && pausedLanes.tryCompleteEviction(lane))) {
+      positions.onOffsetRejected(lane, position, System.nanoTime());
+      failedPolls.dropLanes(Set.of(lane));
+      pausedLanes.pauseUntilPositioned(Set.of(lane));
     }
   }
 
   /** A position that differs from the commit is committed, so a loss is not reported again. */
-  private void continueAt(StartPositions.Start start) {
+  private void seekToStart(StartPositions.Start start) {
     int lane = start.lane();
     long offset = start.position().offset();
-    Uninterrupted.run(() -> consumer.seek(lanes.partition(lane), start.position()));
-    compaction.startsAt(lane, offset);
+    Uninterrupted.run(() -> consumer.seek(lanes.toPartition(lane), start.position()));
+    compaction.setPosition(lane, offset);
     switch (start.kind()) {
-      case COMMITTED -> lanes.startsAt(lane, offset, true);
-      case FIRST -> lanes.startsAt(lane, offset, false);
+      case COMMITTED -> lanes.setStartOffset(lane, offset, true);
+      case FIRST -> lanes.setStartOffset(lane, offset, false);
       case AHEAD -> {}
-      case BACK -> startOver(lane, offset);
+      case BACK -> restartLane(lane, offset);
     }
-    fetched.continuesAt(lane, start.position());
-    commits.repositioned(System.nanoTime());
+    fetchedRecords.setPosition(lane, start.position());
+    commits.onLaneRepositioned(System.nanoTime());
     Loss loss = start.loss();
     if (loss != null) {
-      rebalances.missed(loss);
+      rebalances.reportLoss(loss);
     }
   }
 
   /** Begins a new assignment of a lane whose offsets belong to other messages from now on. */
-  private void startOver(int lane, long offset) {
+  private void restartLane(int lane, long offset) {
     Set<Integer> one = Set.of(lane);
     lanes.forget(one);
-    fetched.drop(one);
+    fetchedRecords.dropLanes(one);
     lanes.assign(one);
-    lanes.startsAt(lane, offset, false);
-    rebalances.startOver(lane);
+    lanes.setStartOffset(lane, offset, false);
+    rebalances.reportLaneRestart(lane);
   }
 
-  private void trouble(Throwable seen, long waitNanos) {
-    int lane = failedPolls.laneOf(seen, this::isRead).orElse(-1);
-    boolean ofLane = lanes.holds(lane) && !positions.waits(lane);
+  private void onPollFailure(Throwable seen, long waitNanos) {
+    int lane = failedPolls.findFailedLane(seen, this::isFetching).orElse(-1);
+    boolean ofLane = lanes.isAssigned(lane) && !positions.isWaiting(lane);
     if (!ofLane && KafkaVerdicts.endsSubscription(seen)) {
-      throw ended(seen);
+      throw endSubscription(seen);
     }
     long now = System.nanoTime();
     if (ofLane) {
-      String why = failedPolls.failed(lane, fetched.position(lane).offset(), seen, now);
+      String why =
+          failedPolls.recordLaneFailure(lane, fetchedRecords.position(lane).offset(), seen, now);
       if (warnings.allows("lane " + lane)) {
-        LOG.warn("Cannot read {}, lane {}: {}. Other lanes continue", who, lane, why);
+        LOG.warn("Cannot read {}, lane {}: {}. Other lanes continue", topicAndGroup, lane, why);
       }
     } else {
-      String why = failedPolls.failed(seen, now);
+      String why = failedPolls.recordGeneralFailure(seen, now);
       if (!(seen instanceof RetriableException) && warnings.allows(seen.getClass().getName())) {
-        LOG.warn("Cannot read {}, {}. Each poll retries", who, why, seen);
+        LOG.warn("Cannot read {}, {}. Each poll retries", topicAndGroup, why, seen);
       }
     }
-    orEnd(() -> reposition(seen, ofLane ? lane : -1, now));
+    runOrEndSubscription(() -> repositionAfterFailure(seen, ofLane ? lane : -1, now));
     if (!ofLane) {
-      LockSupport.parkNanos(Math.min(AFTER_TROUBLE_NANOS, waitNanos));
+      LockSupport.parkNanos(Math.min(FAILURE_PAUSE_NANOS, waitNanos));
     }
   }
 
@@ -481,38 +490,40 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    *
    * @param failed the lane of the failure; negative if it is not known
    */
-  private void reposition(Throwable seen, int failed, long now) {
-    List<Integer> placed = held().stream().filter(lane -> !positions.waits(lane)).toList();
+  private void repositionAfterFailure(Throwable seen, int failed, long now) {
+    List<Integer> placed =
+        assignedLanes().stream().filter(lane -> !positions.isWaiting(lane)).toList();
     if (failed >= 0) {
-      paused.evict(failed);
-    } else if (FailedPolls.isOfBatch(seen)) {
-      failedPolls.search(placed, now);
-      placed.forEach(paused::evict);
+      pausedLanes.evict(failed);
+    } else if (FailedPolls.isBatchFailure(seen)) {
+      failedPolls.startSearch(placed, now);
+      placed.forEach(pausedLanes::evict);
     }
     if (!(seen instanceof KafkaException)) {
-      placed.stream().filter(this::isRead).forEach(paused::rewind);
+      placed.stream().filter(this::isFetching).forEach(pausedLanes::rewind);
     }
   }
 
-  private TransportException ended(Throwable seen) {
-    TransportException end = KafkaVerdicts.exception(Moment.POLLED, "Reading " + who, seen);
+  private TransportException endSubscription(Throwable seen) {
+    TransportException end =
+        KafkaVerdicts.toTransportException(Moment.POLLED, "Reading " + topicAndGroup, seen);
     failure = end;
     return end;
   }
 
   @Override
   public boolean accept(Delivery delivery) {
-    KafkaDelivery ours = ours(delivery);
-    commits.progressed();
-    return lanes.isOurs(ours) && ours.settle() && lanes.succeeded(ours);
+    KafkaDelivery ours = toKafkaDelivery(delivery);
+    commits.onMessageAccepted();
+    return lanes.canSettle(ours) && ours.trySettle() && lanes.markAccepted(ours);
   }
 
   /** Whether this member could still accept a delivery. */
   public boolean isUnsettled(Delivery delivery) {
-    return lanes.isOurs(ours(delivery));
+    return lanes.canSettle(toKafkaDelivery(delivery));
   }
 
-  private static KafkaDelivery ours(Delivery delivery) {
+  private static KafkaDelivery toKafkaDelivery(Delivery delivery) {
     if (delivery instanceof KafkaDelivery ours) {
       return ours;
     }
@@ -520,54 +531,57 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   /** These lanes were assigned. They are read once their positions are known. */
-  void take(Set<Integer> fresh) {
-    readFailures.joined();
+  void onAssigned(Set<Integer> fresh) {
+    readFailures.onJoined();
     lanes.assign(fresh);
     long now = System.nanoTime();
-    fresh.forEach(lane -> positions.assigned(lane, now));
-    paused.park(fresh);
+    fresh.forEach(lane -> positions.onAssigned(lane, now));
+    pausedLanes.pauseUntilPositioned(fresh);
   }
 
   /** Pauses lanes that were assigned while the subscription closes, so that they are never read. */
-  void ignore(Set<Integer> fresh) {
-    paused.park(fresh);
+  void onAssignedWhileClosing(Set<Integer> fresh) {
+    pausedLanes.pauseUntilPositioned(fresh);
   }
 
-  Set<Integer> held() {
+  Set<Integer> assignedLanes() {
     return lanes.lanes();
   }
 
   /** Commits what was accepted, whether or not the thread was interrupted. */
   void commitLast(Duration atMost) {
-    Uninterrupted.once(() -> commits.commit(atMost), this::warnOfLastCommit);
+    Uninterrupted.runOnce(() -> commits.commit(atMost), this::warnOfLastCommit);
   }
 
   private void warnOfLastCommit(RuntimeException e) {
-    LOG.warn("The last commit of {} failed; messages will be redelivered: {}", who, e.toString());
+    LOG.warn(
+        "The last commit of {} failed; messages will be redelivered: {}",
+        topicAndGroup,
+        e.toString());
   }
 
-  Duration patience() {
-    return patience;
+  Duration brokerTimeout() {
+    return brokerTimeout;
   }
 
   /** The group has taken these lanes away, and this member has to join again. */
-  void lose(Set<Integer> gone) {
-    drop(gone);
-    readFailures.joining(System.nanoTime());
+  void onLanesLost(Set<Integer> gone) {
+    dropLanes(gone);
+    readFailures.onJoinStarted(System.nanoTime());
   }
 
   /** These lanes were revoked: drops everything that was fetched or is held of them. */
-  void drop(Set<Integer> gone) {
+  void dropLanes(Set<Integer> gone) {
     lanes.drop(gone);
-    fetched.drop(gone);
-    failedPolls.drop(gone);
-    paused.gone(gone);
-    positions.drop(gone);
+    fetchedRecords.dropLanes(gone);
+    failedPolls.dropLanes(gone);
+    pausedLanes.dropLanes(gone);
+    positions.dropLanes(gone);
   }
 
   @Override
   public boolean isCompacted() {
-    return compaction.compacts();
+    return compaction.isCompacted();
   }
 
   @Override
@@ -587,18 +601,18 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
     closed = true;
     memory.close();
-    watch.close();
+    topicWatch.close();
     boolean interrupted = Thread.interrupted();
     try {
-      rebalances.leave();
-      Uninterrupted.once(this::commitAfterRebalance, this::warnOfLastCommit);
-      drop(held());
-      closeClient(rebalances.patience());
+      rebalances.beginLeaving();
+      Uninterrupted.runOnce(this::commitAfterRebalance, this::warnOfLastCommit);
+      dropLanes(assignedLanes());
+      closeClient(rebalances.remainingTimeout());
     } catch (RuntimeException e) {
       interrupted |= e instanceof InterruptException;
-      LOG.warn("The consumer of {} failed to close: {}", who, e.toString());
+      LOG.warn("The consumer of {} failed to close: {}", topicAndGroup, e.toString());
     } finally {
-      drop(lanes.lanes());
+      dropLanes(lanes.lanes());
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
@@ -607,18 +621,18 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   /** Kafka takes no commit during a rebalance, and the client's close does not complete one. */
   private void commitAfterRebalance() {
-    commits.commit(rebalances.patience());
+    commits.commit(rebalances.remainingTimeout());
     while (commits.awaitsRebalance()) {
-      paused.update(lane -> true, lane -> true);
+      pausedLanes.update(lane -> true, lane -> true);
       consumer.poll(Duration.ofNanos(WAITING_POLL_NANOS));
-      Duration left = rebalances.patience();
-      if (left.isZero() && !lanes.committable().isEmpty()) {
+      Duration left = rebalances.remainingTimeout();
+      if (left.isZero() && !lanes.committableOffsets().isEmpty()) {
         LOG.warn(
             "The last commit of {} failed, since a rebalance of the group did not end within the"
                 + " connect timeout of {}; messages will be redelivered. A rebalance waits for"
                 + " members that have crashed, or whose handlers are still running",
-            who,
-            Durations.words(patience));
+            topicAndGroup,
+            Durations.format(brokerTimeout));
         return;
       }
       commits.commit(left);

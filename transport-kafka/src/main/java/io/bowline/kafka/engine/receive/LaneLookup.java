@@ -18,8 +18,8 @@ public record LaneLookup(
   /**
    * A partition as its leader reports it.
    *
-   * @param oldest the first offset that retention has left
+   * @param oldestOffset the first offset that retention has left
    * @param leaderEpoch the present one; empty if the broker has none
    */
-  public record Log(long oldest, Optional<Integer> leaderEpoch) {}
+  public record Log(long oldestOffset, Optional<Integer> leaderEpoch) {}
 }

@@ -28,68 +28,74 @@ final class OffsetCommits {
   private static final Logger LOG = LoggerFactory.getLogger(OffsetCommits.class);
 
   /** The usual timeout of a commit: long enough for a busy broker. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(5);
 
   /** The time limit after a failed commit: short, so that the polling thread stays responsive. */
-  private static final Duration IN_TROUBLE = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT_AFTER_FAILURE = Duration.ofSeconds(1);
 
   /** The time from an asynchronous commit that fails to the next one. */
-  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
    * How often the answer to a commit in flight is checked for while the next commit waits for it.
    */
-  private static final long ANSWER_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long ANSWER_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
    * The client's error message for a commit lists every offset, which is 60 KB for 500 partitions.
    */
-  private static final int MOST_LOGGED_CHARS = 500;
+  private static final int MAX_LOGGED_CHARS = 500;
 
   private final Consumer<byte[], byte[]> consumer;
   private final HeldLanes lanes;
-  private final String who;
+  private final String topicAndGroup;
   private final OncePerMinute warnings = new OncePerMinute();
-  private final long interval;
-  private long due = System.nanoTime();
-  private boolean inTrouble;
+  private final long intervalNanos;
+  private long nextCommitNanos = System.nanoTime();
+  private boolean commitFailed;
   private boolean inFlight;
-  private boolean refused;
+  private boolean refusedByRebalance;
 
   /** Whether there may be progress that no commit has carried. */
-  private boolean behind;
+  private boolean hasUncommittedProgress;
 
   /** Since when asynchronous commits have had no success; null after one. */
-  private @Nullable Long tryingSince;
+  private @Nullable Long unsuccessfulSinceNanos;
 
-  private @Nullable RuntimeException fatal;
+  private @Nullable RuntimeException fatalFailure;
 
   /**
    * Commits for these lanes.
    *
-   * @param who topic and group, for the log
-   * @param interval between periodic commits
+   * @param topicAndGroup topic and group, for the log
+   * @param commitInterval between periodic commits
    */
-  OffsetCommits(Consumer<byte[], byte[]> consumer, HeldLanes lanes, String who, Duration interval) {
+  OffsetCommits(
+      Consumer<byte[], byte[]> consumer,
+      HeldLanes lanes,
+      String topicAndGroup,
+      Duration commitInterval) {
     this.consumer = consumer;
     this.lanes = lanes;
-    this.who = who;
-    this.interval = Math.min(TimeUnit.NANOSECONDS.convert(interval), Long.MAX_VALUE / 2);
+    this.topicAndGroup = topicAndGroup;
+    this.intervalNanos = Math.min(TimeUnit.NANOSECONDS.convert(commitInterval), Long.MAX_VALUE / 2);
   }
 
-  void progressed() {
-    behind = true;
+  void onMessageAccepted() {
+    hasUncommittedProgress = true;
   }
 
   /** A lane has a new position, whose commit does not wait for the interval. */
-  void repositioned(long now) {
-    behind = true;
-    due = now;
+  void onLaneRepositioned(long now) {
+    hasUncommittedProgress = true;
+    nextCommitNanos = now;
   }
 
   /** How many nanoseconds a poll may wait before the next {@link #commitIfDue}. */
-  long untilDue(long now) {
-    return behind ? Math.max(due - now, inFlight ? ANSWER_NANOS : 0) : Long.MAX_VALUE;
+  long nanosUntilDue(long now) {
+    return hasUncommittedProgress
+        ? Math.max(nextCommitNanos - now, inFlight ? ANSWER_CHECK_INTERVAL_NANOS : 0)
+        : Long.MAX_VALUE;
   }
 
   /**
@@ -99,43 +105,45 @@ final class OffsetCommits {
    */
   void commitIfDue(long now) {
     throwIfFatal();
-    if (tryingSince != null && now - tryingSince > PATIENCE.toNanos()) {
-      warn("no answer in time", "none has succeeded for " + PATIENCE.toSeconds() + " s");
+    if (unsuccessfulSinceNanos != null && now - unsuccessfulSinceNanos > COMMIT_TIMEOUT.toNanos()) {
+      warnOfFailedCommit(
+          "no answer in time", "none has succeeded for " + COMMIT_TIMEOUT.toSeconds() + " s");
     }
-    if (inFlight || now - due < 0) {
+    if (inFlight || now - nextCommitNanos < 0) {
       return;
     }
-    behind = false;
-    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committable();
+    hasUncommittedProgress = false;
+    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committableOffsets();
     if (offsets.isEmpty()) {
-      tryingSince = null;
+      unsuccessfulSinceNanos = null;
       return;
     }
-    tryingSince = tryingSince == null ? now : tryingSince;
-    due = now + interval;
+    unsuccessfulSinceNanos = unsuccessfulSinceNanos == null ? now : unsuccessfulSinceNanos;
+    nextCommitNanos = now + intervalNanos;
     inFlight = true;
-    Runnable committed = lanes.onceCommitted(offsets);
+    Runnable committed = lanes.createCommitCallback(offsets);
     try {
-      consumer.commitAsync(offsets, (ignored, failure) -> answered(committed, failure, now));
+      consumer.commitAsync(
+          offsets, (ignored, failure) -> onCommitCompleted(committed, failure, now));
     } catch (RuntimeException e) {
-      answered(committed, e, now);
+      onCommitCompleted(committed, e, now);
     }
   }
 
-  private void answered(Runnable committed, @Nullable Exception failure, long sentAt) {
+  private void onCommitCompleted(Runnable committed, @Nullable Exception failure, long sentAt) {
     inFlight = false;
     if (failure == null) {
-      tryingSince = null;
+      unsuccessfulSinceNanos = null;
       committed.run();
       return;
     }
-    behind = true;
-    due = sentAt + RETRY_NANOS;
+    hasUncommittedProgress = true;
+    nextCommitNanos = sentAt + RETRY_DELAY_NANOS;
     if (failure instanceof RuntimeException e && !(e instanceof RetriableException)) {
-      tryingSince = null;
-      failed(e);
+      unsuccessfulSinceNanos = null;
+      onCommitFailed(e);
     } else {
-      LOG.debug("A commit failed, and is repeated: {}", who, failure);
+      LOG.debug("A commit failed, and is repeated: {}", topicAndGroup, failure);
     }
   }
 
@@ -145,73 +153,73 @@ final class OffsetCommits {
    * @throws RuntimeException if the subscription can never work again
    */
   void commit() {
-    commit(inTrouble ? IN_TROUBLE : PATIENCE);
+    commit(commitFailed ? TIMEOUT_AFTER_FAILURE : COMMIT_TIMEOUT);
   }
 
   /** Commits the offsets that are not known to be committed, and waits at most this long. */
   void commit(Duration atMost) {
-    refused = false;
-    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committable();
+    refusedByRebalance = false;
+    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committableOffsets();
     if (offsets.isEmpty()) {
       return;
     }
-    Runnable committed = lanes.onceCommitted(offsets);
+    Runnable committed = lanes.createCommitCallback(offsets);
     try {
       consumer.commitSync(offsets, atMost);
       committed.run();
-      inTrouble = false;
+      commitFailed = false;
     } catch (RuntimeException e) {
-      refused = isOfRebalance(e);
-      failed(e);
+      refusedByRebalance = isRebalanceFailure(e);
+      onCommitFailed(e);
       throwIfFatal();
     }
   }
 
   /** Whether the last {@link #commit} failed for a rebalance, which only a poll can complete. */
   boolean awaitsRebalance() {
-    return refused;
+    return refusedByRebalance;
   }
 
   /**
    * With {@code group.protocol=consumer}, a {@code CommitFailedException} stands for an outdated
    * member epoch.
    */
-  private static boolean isOfRebalance(RuntimeException e) {
+  private static boolean isRebalanceFailure(RuntimeException e) {
     return e instanceof RebalanceInProgressException || e instanceof CommitFailedException;
   }
 
-  private void failed(RuntimeException e) {
+  private void onCommitFailed(RuntimeException e) {
     if (e instanceof InterruptException) {
       // The exception's constructor has set the interrupt flag. Repeating the commit does no
       // harm.
-      LOG.debug("A commit was interrupted: {}", who);
-    } else if (isOfRebalance(e)) {
+      LOG.debug("A commit was interrupted: {}", topicAndGroup);
+    } else if (isRebalanceFailure(e)) {
       // The next poll takes part in the rebalance, and shows whether we keep the lanes.
-      LOG.debug("A commit must wait for a rebalance: {}", who, e);
+      LOG.debug("A commit must wait for a rebalance: {}", topicAndGroup, e);
     } else if (KafkaVerdicts.endsSubscription(e)) {
-      fatal = e;
+      fatalFailure = e;
     } else {
-      inTrouble = true;
-      warn(
+      commitFailed = true;
+      warnOfFailedCommit(
           e instanceof RetriableException ? "no answer in time" : "an unexpected answer",
           e.toString());
     }
   }
 
   private void throwIfFatal() {
-    if (fatal != null) {
-      throw fatal;
+    if (fatalFailure != null) {
+      throw fatalFailure;
     }
   }
 
-  private void warn(String kind, String seen) {
+  private void warnOfFailedCommit(String kind, String seen) {
     if (warnings.allows(kind)) {
       LOG.warn(
           "Cannot commit the offsets of {}, {}: retrying. If this lasts, processed messages"
               + " will be redelivered after a restart: {}",
-          who,
+          topicAndGroup,
           kind,
-          UserText.shown(seen, MOST_LOGGED_CHARS));
+          UserText.truncateAndEscape(seen, MAX_LOGGED_CHARS));
     }
   }
 }

@@ -11,16 +11,16 @@ import java.util.TreeMap;
  * index, so that a message costs neither a search nor an object. Pure; confined to one thread.
  */
 final class OpenOffsets {
-  private static final int SMALL = 16;
+  private static final int INITIAL_CAPACITY = 16;
 
   /** The most capacity that an empty ring keeps. */
-  private static final int KEPT = 4_096;
+  private static final int MAX_IDLE_CAPACITY = 4_096;
 
   /** Marks an entry that is no longer open. */
-  private static final int NONE = 0;
+  private static final int REMOVED = 0;
 
-  private long[] offsets = new long[SMALL];
-  private int[] attempts = new int[SMALL];
+  private long[] offsets = new long[INITIAL_CAPACITY];
+  private int[] attempts = new int[INITIAL_CAPACITY];
   private int head;
   private int count;
 
@@ -28,73 +28,73 @@ final class OpenOffsets {
     return count == 0; // the entry at the head is always open
   }
 
-  long first() {
+  long lowestOffset() {
     return offsets[head];
   }
 
   /** Adds an offset with its attempt, counted from 1. */
   void put(long offset, int attempt) {
-    int at = search(offset);
+    int at = indexOf(offset);
     if (at < 0) {
       at = -at - 1;
       insert(at, offset);
     }
-    attempts[slot(at)] = attempt;
+    attempts[toArrayIndex(at)] = attempt;
   }
 
   boolean contains(long offset) {
-    int at = search(offset);
-    return at >= 0 && attempts[slot(at)] != NONE;
+    int at = indexOf(offset);
+    return at >= 0 && attempts[toArrayIndex(at)] != REMOVED;
   }
 
   /** Removes an offset; false if it was not present. */
   boolean remove(long offset) {
-    int at = search(offset);
-    if (at < 0 || attempts[slot(at)] == NONE) {
+    int at = indexOf(offset);
+    if (at < 0 || attempts[toArrayIndex(at)] == REMOVED) {
       return false;
     }
-    attempts[slot(at)] = NONE;
-    while (count > 0 && attempts[head] == NONE) {
-      head = slot(1);
+    attempts[toArrayIndex(at)] = REMOVED;
+    while (count > 0 && attempts[head] == REMOVED) {
+      head = toArrayIndex(1);
       count--;
     }
-    if (count == 0 && offsets.length > KEPT) {
-      resize(SMALL);
+    if (count == 0 && offsets.length > MAX_IDLE_CAPACITY) {
+      resize(INITIAL_CAPACITY);
     }
     return true;
   }
 
-  Map<Long, Integer> all() {
+  Map<Long, Integer> attemptsByOffset() {
     Map<Long, Integer> all = new TreeMap<>();
     for (int i = 0; i < count; i++) {
-      if (attempts[slot(i)] != NONE) {
-        all.put(offsets[slot(i)], attempts[slot(i)]);
+      if (attempts[toArrayIndex(i)] != REMOVED) {
+        all.put(offsets[toArrayIndex(i)], attempts[toArrayIndex(i)]);
       }
     }
     return all;
   }
 
-  private int slot(int place) {
+  private int toArrayIndex(int place) {
     return (head + place) & (offsets.length - 1);
   }
 
   /** The index of an offset, or its insertion point as {@link Arrays} returns it. */
-  private int search(long offset) {
+  private int indexOf(long offset) {
     if (count == 0) {
       return -1;
     }
     long guess = offset - offsets[head];
-    if (guess >= 0 && guess < count && offsets[slot((int) guess)] == offset) {
+    if (guess >= 0 && guess < count && offsets[toArrayIndex((int) guess)] == offset) {
       return (int) guess;
     }
-    if (offset > offsets[slot(count - 1)]) {
+    if (offset > offsets[toArrayIndex(count - 1)]) {
       return -count - 1;
     }
     int low = 0;
     int high = count - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      long seen = offsets[slot(middle)];
+      long seen = offsets[toArrayIndex(middle)];
       if (seen == offset) {
         return middle;
       }
@@ -112,10 +112,10 @@ final class OpenOffsets {
       resize(2 * count);
     }
     for (int i = count; i > at; i--) { // moves nothing if offsets arrive in order
-      offsets[slot(i)] = offsets[slot(i - 1)];
-      attempts[slot(i)] = attempts[slot(i - 1)];
+      offsets[toArrayIndex(i)] = offsets[toArrayIndex(i - 1)];
+      attempts[toArrayIndex(i)] = attempts[toArrayIndex(i - 1)];
     }
-    offsets[slot(at)] = offset;
+    offsets[toArrayIndex(at)] = offset;
     count++;
   }
 
@@ -125,8 +125,8 @@ final class OpenOffsets {
     long[] largerOffsets = new long[size];
     int[] largerAttempts = new int[size];
     for (int i = 0; i < count; i++) {
-      largerOffsets[i] = oldOffsets[slot(i)];
-      largerAttempts[i] = oldAttempts[slot(i)];
+      largerOffsets[i] = oldOffsets[toArrayIndex(i)];
+      largerAttempts[i] = oldAttempts[toArrayIndex(i)];
     }
     offsets = largerOffsets;
     attempts = largerAttempts;

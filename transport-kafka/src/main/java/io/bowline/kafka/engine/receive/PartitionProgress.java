@@ -11,19 +11,19 @@ import java.util.OptionalLong;
  * fetched do not count. Pure; confined to the polling thread.
  */
 final class PartitionProgress {
-  private static final long NONE = -1;
+  private static final long NO_OFFSET = -1;
 
   private final long generation;
 
-  private final OpenOffsets open = new OpenOffsets();
+  private final OpenOffsets openOffsets = new OpenOffsets();
 
   /**
    * All records below this offset were handed out. Offsets have gaps, so the position is set rather
    * than counted.
    */
-  private long next = NONE;
+  private long nextOffset = NO_OFFSET;
 
-  private long committed = NONE;
+  private long committedOffset = NO_OFFSET;
   private Optional<Integer> leaderEpoch = Optional.empty();
 
   /**
@@ -45,24 +45,24 @@ final class PartitionProgress {
    *
    * @param isCommitted false if it has yet to be committed
    */
-  void startsAt(long offset, boolean isCommitted) {
-    next = offset;
-    committed = isCommitted ? offset : NONE;
+  void setStartOffset(long offset, boolean isCommitted) {
+    nextOffset = offset;
+    committedOffset = isCommitted ? offset : NO_OFFSET;
   }
 
   /** A record was handed out for the {@code attempt}-th time. */
-  void handedOut(long offset, int attempt) {
-    if (next == NONE) {
+  void markHandedOut(long offset, int attempt) {
+    if (nextOffset == NO_OFFSET) {
       // Reading started here, so there is nothing to commit below.
-      committed = offset;
+      committedOffset = offset;
     }
-    open.put(offset, attempt);
-    next = Math.max(next, offset + 1);
+    openOffsets.put(offset, attempt);
+    nextOffset = Math.max(nextOffset, offset + 1);
   }
 
   /** There is no record between those handed out and this offset, for example after compaction. */
-  void nothingBefore(long offset) {
-    next = Math.max(next, offset);
+  void advancePosition(long offset) {
+    nextOffset = Math.max(nextOffset, offset);
   }
 
   /**
@@ -71,28 +71,28 @@ final class PartitionProgress {
    * @return false, changing nothing, if it was handed out during another assignment or accepted
    *     before
    */
-  boolean succeeded(long generation, long offset) {
-    return generation == this.generation && open.remove(offset);
+  boolean markAccepted(long generation, long offset) {
+    return generation == this.generation && openOffsets.remove(offset);
   }
 
   /** Whether a record was handed out during this assignment and is not settled. */
   boolean isOpen(long generation, long offset) {
-    return generation == this.generation && open.contains(offset);
+    return generation == this.generation && openOffsets.contains(offset);
   }
 
   /** The offset to commit; empty if it is committed already. Never decreases. */
-  OptionalLong committable() {
-    long reached = reached();
-    return reached > committed ? OptionalLong.of(reached) : OptionalLong.empty();
+  OptionalLong committableOffset() {
+    long reached = lowestUnacceptedOffset();
+    return reached > committedOffset ? OptionalLong.of(reached) : OptionalLong.empty();
   }
 
-  void committed(long offset) {
-    committed = Math.max(committed, offset);
+  void markCommitted(long offset) {
+    committedOffset = Math.max(committedOffset, offset);
   }
 
   /** The number of offsets between the committable one and the last one handed out. */
   long span() {
-    return next == NONE ? 0 : next - reached();
+    return nextOffset == NO_OFFSET ? 0 : nextOffset - lowestUnacceptedOffset();
   }
 
   /** The leader epoch of the last record, if known. */
@@ -101,19 +101,19 @@ final class PartitionProgress {
   }
 
   /** Sets the leader epoch; an unknown one changes nothing. */
-  void readFrom(Optional<Integer> leaderEpoch) {
+  void updateLeaderEpoch(Optional<Integer> leaderEpoch) {
     if (leaderEpoch.isPresent()) {
       this.leaderEpoch = leaderEpoch;
     }
   }
 
   /** The offsets that are not settled, each with its last attempt. */
-  Map<Long, Integer> open() {
-    return open.all();
+  Map<Long, Integer> openAttemptsByOffset() {
+    return openOffsets.attemptsByOffset();
   }
 
   /** The lowest offset that was not accepted; negative if nothing was read. */
-  long reached() {
-    return open.isEmpty() ? next : open.first();
+  long lowestUnacceptedOffset() {
+    return openOffsets.isEmpty() ? nextOffset : openOffsets.lowestOffset();
   }
 }

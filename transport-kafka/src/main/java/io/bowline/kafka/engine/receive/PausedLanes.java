@@ -24,37 +24,37 @@ import org.jspecify.annotations.Nullable;
  * the part of other lanes. It has no call that drops this, but does so if the lane is not paused
  * and has another position. So a lane is <em>evicted</em>: it is resumed at an offset that no log
  * has, until the broker rejects that. This happens when the client has received {@link
- * ReadAhead#clientBytes} since the lane was paused, which bounds all that it keeps.
+ * ReadAhead#maxClientBufferBytes} since the lane was paused, which bounds all that it keeps.
  *
  * <p>Confined to the polling thread.
  */
 final class PausedLanes {
   /** The position of a lane that is being evicted. */
-  static final long NOWHERE = Long.MAX_VALUE;
+  static final long EVICTION_OFFSET = Long.MAX_VALUE;
 
   private final Consumer<byte[], byte[]> consumer;
   private final HeldLanes lanes;
-  private final FetchedRecords fetched;
-  private final ReadAhead bounds;
-  private final @Nullable Metric received;
+  private final FetchedRecords fetchedRecords;
+  private final ReadAhead readAhead;
+  private final @Nullable Metric receivedBytesMetric;
   private final Set<Integer> paused = new HashSet<>();
-  private final Set<Integer> evicting = new HashSet<>();
+  private final Set<Integer> lanesBeingEvicted = new HashSet<>();
 
   /** Lanes for which the client may keep a response, with the bytes received at their pause. */
-  private final Map<Integer, Long> kept = new HashMap<>();
+  private final Map<Integer, Long> receivedBytesAtPause = new HashMap<>();
 
-  private Set<TopicPartition> lastReturned = Set.of();
+  private Set<TopicPartition> lastPolledPartitions = Set.of();
 
   PausedLanes(
       Consumer<byte[], byte[]> consumer,
       HeldLanes lanes,
-      FetchedRecords fetched,
-      ReadAhead bounds) {
+      FetchedRecords fetchedRecords,
+      ReadAhead readAhead) {
     this.consumer = consumer;
     this.lanes = lanes;
-    this.fetched = fetched;
-    this.bounds = bounds;
-    this.received =
+    this.fetchedRecords = fetchedRecords;
+    this.readAhead = readAhead;
+    this.receivedBytesMetric =
         consumer.metrics().values().stream()
             .filter(metric -> metric.metricName().group().equals("consumer-metrics"))
             .filter(metric -> metric.metricName().name().equals("incoming-byte-total"))
@@ -65,22 +65,22 @@ final class PausedLanes {
   /**
    * Pauses and resumes lanes, and evicts those that are due.
    *
-   * @param waits whether a lane has no position, and must be paused
-   * @param rests whether nothing should be fetched for a lane that has one
+   * @param lacksPosition whether a lane has no position, and must be paused
+   * @param shouldPause whether nothing should be fetched for a lane that has one
    */
-  void update(IntPredicate waits, IntPredicate rests) {
+  void update(IntPredicate lacksPosition, IntPredicate shouldPause) {
     Set<Integer> pause = new HashSet<>();
     Set<Integer> resume = new HashSet<>();
-    long now = kept.isEmpty() ? 0 : received();
+    long now = receivedBytesAtPause.isEmpty() ? 0 : receivedBytes();
     for (int lane : lanes.lanes()) {
-      boolean stop = waits.test(lane);
-      if (!stop && rests.test(lane)) {
-        Long pausedAt = kept.get(lane);
-        if (pausedAt != null && now - pausedAt > bounds.clientBytes()) {
+      boolean stop = lacksPosition.test(lane);
+      if (!stop && shouldPause.test(lane)) {
+        Long pausedAt = receivedBytesAtPause.get(lane);
+        if (pausedAt != null && now - pausedAt > readAhead.maxClientBufferBytes()) {
           evict(lane);
         }
-        stop = !evicting.contains(lane);
-      } else if (!stop && evicting.contains(lane)) {
+        stop = !lanesBeingEvicted.contains(lane);
+      } else if (!stop && lanesBeingEvicted.contains(lane)) {
         endEviction(lane);
       }
       if (stop != paused.contains(lane)) {
@@ -88,39 +88,43 @@ final class PausedLanes {
       }
     }
     if (!pause.isEmpty()) {
-      pause(pause);
-      Long since = received();
-      pause.forEach(lane -> kept.putIfAbsent(lane, since));
+      pauseInClient(pause);
+      Long since = receivedBytes();
+      pause.forEach(lane -> receivedBytesAtPause.putIfAbsent(lane, since));
     }
     if (!resume.isEmpty()) {
-      Uninterrupted.run(() -> consumer.resume(partitions(resume)));
+      Uninterrupted.run(() -> consumer.resume(toPartitions(resume)));
       paused.removeAll(resume);
     }
   }
 
   /** Forgets the pauses of lanes for which this poll shows that the client has nothing left. */
-  void polled(ConsumerRecords<byte[], byte[]> records) {
+  void onPolled(ConsumerRecords<byte[], byte[]> records) {
     Set<TopicPartition> returned = records.partitions();
-    kept.keySet().removeIf(lane -> isRead(lane) && isExhausted(lanes.partition(lane), returned));
-    lastReturned = Set.copyOf(returned); // the view would keep the records
+    receivedBytesAtPause
+        .keySet()
+        .removeIf(lane -> isFetching(lane) && isExhausted(lanes.toPartition(lane), returned));
+    lastPolledPartitions = Set.copyOf(returned); // the view would keep the records
   }
 
   /** The client returns all that it has of one partition before it continues with another. */
   private boolean isExhausted(TopicPartition partition, Set<TopicPartition> returned) {
     return returned.isEmpty()
-        || (lastReturned.contains(partition) && !returned.equals(Set.of(partition)));
+        || (lastPolledPartitions.contains(partition) && !returned.equals(Set.of(partition)));
   }
 
   /** At most how much the client keeps for paused lanes, besides its latest response. */
-  long keptBytes() {
-    return kept.isEmpty()
+  long estimateRetainedBytes() {
+    return receivedBytesAtPause.isEmpty()
         ? 0
-        : Math.min(Math.max(0, bounds.clientBytes()), received() - Collections.min(kept.values()));
+        : Math.min(
+            Math.max(0, readAhead.maxClientBufferBytes()),
+            receivedBytes() - Collections.min(receivedBytesAtPause.values()));
   }
 
   /** Whether the client fetches records of an assigned lane. */
-  boolean isRead(int lane) {
-    return !paused.contains(lane) && !evicting.contains(lane);
+  boolean isFetching(int lane) {
+    return !paused.contains(lane) && !lanesBeingEvicted.contains(lane);
   }
 
   /**
@@ -128,35 +132,36 @@ final class PausedLanes {
    * lane should not be fetched.
    */
   void evict(int lane) {
-    if (evicting.add(lane)) {
-      Uninterrupted.run(() -> consumer.seek(lanes.partition(lane), NOWHERE));
+    if (lanesBeingEvicted.add(lane)) {
+      Uninterrupted.run(() -> consumer.seek(lanes.toPartition(lane), EVICTION_OFFSET));
     }
   }
 
   /**
-   * The broker has rejected {@link #NOWHERE}, so the client has nothing of this lane.
+   * The broker has rejected {@link #EVICTION_OFFSET}, so the client has nothing of this lane.
    *
    * @return false if it was not being evicted: that offset was committed
    */
-  boolean evicted(int lane) {
-    if (!evicting.contains(lane)) {
+  boolean tryCompleteEviction(int lane) {
+    if (!lanesBeingEvicted.contains(lane)) {
       return false;
     }
-    pause(Set.of(lane));
-    kept.remove(lane);
+    pauseInClient(Set.of(lane));
+    receivedBytesAtPause.remove(lane);
     endEviction(lane);
     return true;
   }
 
   private void endEviction(int lane) {
-    evicting.remove(lane);
+    lanesBeingEvicted.remove(lane);
     rewind(lane);
   }
 
   /** Moves the client back to the first offset of a lane that is not among the fetched records. */
   void rewind(int lane) {
-    if (!evicting.contains(lane)) {
-      Uninterrupted.run(() -> consumer.seek(lanes.partition(lane), fetched.position(lane)));
+    if (!lanesBeingEvicted.contains(lane)) {
+      Uninterrupted.run(
+          () -> consumer.seek(lanes.toPartition(lane), fetchedRecords.position(lane)));
     }
   }
 
@@ -164,31 +169,31 @@ final class PausedLanes {
    * Pauses lanes that wait for a position, and gives them one that is never read. Without one, the
    * client would fetch the commit itself.
    */
-  void park(Set<Integer> waiting) {
-    gone(waiting);
-    pause(waiting);
-    waiting.forEach(lane -> Uninterrupted.run(() -> consumer.seek(lanes.partition(lane), 0)));
+  void pauseUntilPositioned(Set<Integer> waiting) {
+    dropLanes(waiting);
+    pauseInClient(waiting);
+    waiting.forEach(lane -> Uninterrupted.run(() -> consumer.seek(lanes.toPartition(lane), 0)));
   }
 
   /** Forgets the pauses and evictions of these lanes, for example after they were revoked. */
-  void gone(Set<Integer> gone) {
+  void dropLanes(Set<Integer> gone) {
     paused.removeAll(gone);
-    evicting.removeAll(gone);
-    kept.keySet().removeAll(gone);
+    lanesBeingEvicted.removeAll(gone);
+    receivedBytesAtPause.keySet().removeAll(gone);
   }
 
-  private void pause(Set<Integer> some) {
-    Uninterrupted.run(() -> consumer.pause(partitions(some)));
+  private void pauseInClient(Set<Integer> some) {
+    Uninterrupted.run(() -> consumer.pause(toPartitions(some)));
     paused.addAll(some);
   }
 
-  private long received() {
-    return received != null && received.metricValue() instanceof Double bytes
+  private long receivedBytes() {
+    return receivedBytesMetric != null && receivedBytesMetric.metricValue() instanceof Double bytes
         ? bytes.longValue()
         : 0;
   }
 
-  private Collection<TopicPartition> partitions(Set<Integer> some) {
-    return some.stream().map(lanes::partition).toList();
+  private Collection<TopicPartition> toPartitions(Set<Integer> some) {
+    return some.stream().map(lanes::toPartition).toList();
   }
 }

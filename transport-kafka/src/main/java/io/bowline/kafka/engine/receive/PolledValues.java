@@ -16,27 +16,27 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolledValues implements Deserializer<byte[]> {
   /** Stands for a value that was left out. */
-  private static final byte[] LEFT_OUT = new byte[0];
+  private static final byte[] OMITTED_VALUE = new byte[0];
 
   /** A poll may keep values up to this size twice, which saves a pass over their headers. */
-  private static final int SMALL = 4_096;
+  private static final int SMALL_VALUE_BYTES = 4_096;
 
-  private long mostBytes;
-  private long bytes;
+  private long maxBytes;
+  private long returnedBytes;
 
   /**
    * Sets the byte limit of a new poll. The value that reaches the limit is still returned, so that
    * every poll makes progress.
    */
   void reset(long limit) {
-    mostBytes = limit;
-    bytes = 0;
+    maxBytes = limit;
+    returnedBytes = 0;
   }
 
   /** Until a header is read, it refers to the unpacked bytes of its whole record. */
   @Override
   public byte @Nullable [] deserialize(String topic, Headers headers, byte @Nullable [] value) {
-    if (value != null && value.length > SMALL) {
+    if (value != null && value.length > SMALL_VALUE_BYTES) {
       for (Header header : headers) {
         var unusedName = header.key();
         var unusedValue = header.value();
@@ -47,16 +47,16 @@ final class PolledValues implements Deserializer<byte[]> {
 
   @Override
   public byte @Nullable [] deserialize(String topic, byte @Nullable [] value) {
-    if (bytes >= mostBytes) {
-      return LEFT_OUT;
+    if (returnedBytes >= maxBytes) {
+      return OMITTED_VALUE;
     }
-    bytes += value == null ? 0 : value.length;
+    returnedBytes += value == null ? 0 : value.length;
     return value;
   }
 
   /** The records of a partition before the first one whose value was left out. */
-  List<ConsumerRecord<byte[], byte[]>> complete(List<ConsumerRecord<byte[], byte[]>> polled) {
-    if (bytes < mostBytes) {
+  List<ConsumerRecord<byte[], byte[]>> completePrefix(List<ConsumerRecord<byte[], byte[]>> polled) {
+    if (returnedBytes < maxBytes) {
       return polled;
     }
     int count = 0;

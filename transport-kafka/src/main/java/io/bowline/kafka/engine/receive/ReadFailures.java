@@ -22,59 +22,59 @@ final class ReadFailures {
   private static final Logger LOG = LoggerFactory.getLogger(ReadFailures.class);
 
   /** Joining may take this long before it is reported: a rebalance waits for all members. */
-  static final long JOINING_NANOS = TimeUnit.SECONDS.toNanos(30);
+  static final long JOIN_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** If records have arrived within this time, a request without an answer was only slow. */
-  private static final long ARRIVING_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long RECENT_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The most causes that one description of a read failure lists. */
-  private static final int MOST_CAUSES = 3;
+  private static final int MAX_CAUSES = 3;
 
-  private final TopicWatch watch;
+  private final TopicWatch topicWatch;
   private final StartPositions positions;
-  private final FailedPolls polls;
-  private final SilentLanes silent;
-  private final String who;
+  private final FailedPolls failedPolls;
+  private final SilentLanes silentLanes;
+  private final String topicAndGroup;
   private final OncePerMinute warnings = new OncePerMinute();
   private boolean joined = true;
-  private long joiningSince;
-  private boolean arrived;
-  private long arrivedAt;
+  private long joiningSinceNanos;
+  private boolean recordsArrived;
+  private long lastArrivalNanos;
 
   /**
    * Collects the causes of read failures from these sources.
    *
-   * @param who topic and group, for the log
+   * @param topicAndGroup topic and group, for the log
    */
   ReadFailures(
-      TopicWatch watch,
+      TopicWatch topicWatch,
       StartPositions positions,
-      FailedPolls polls,
-      SilentLanes silent,
-      String who) {
-    this.watch = watch;
+      FailedPolls failedPolls,
+      SilentLanes silentLanes,
+      String topicAndGroup) {
+    this.topicWatch = topicWatch;
     this.positions = positions;
-    this.polls = polls;
-    this.silent = silent;
-    this.who = who;
+    this.failedPolls = failedPolls;
+    this.silentLanes = silentLanes;
+    this.topicAndGroup = topicAndGroup;
   }
 
   /** The client is not a member of the group from now on. */
-  void joining(long now) {
+  void onJoinStarted(long now) {
     joined = false;
-    joiningSince = now;
+    joiningSinceNanos = now;
   }
 
   /** The client has an assignment, which may be empty. */
-  void joined() {
+  void onJoined() {
     joined = true;
   }
 
   /** Records that a lane's position has advanced, which shows that reading works. */
-  void advanced(int lane, long now) {
-    polls.advanced(lane);
-    arrived = true;
-    arrivedAt = now;
+  void onLaneAdvanced(int lane, long now) {
+    failedPolls.onLaneAdvanced(lane);
+    recordsArrived = true;
+    lastArrivalNanos = now;
   }
 
   /**
@@ -83,29 +83,33 @@ final class ReadFailures {
    * @param read the positions of the lanes that the client fetches at present
    */
   Optional<String> describe(Map<Integer, Long> read, long now) {
-    Optional<String> ofAll = ofAll(now);
+    Optional<String> ofAll = describeGeneralFailure(now);
     if (ofAll.isPresent()) {
       return ofAll;
     }
     Map<Integer, Long> wanted = new HashMap<>(read);
-    positions.waiting().forEach(lane -> wanted.put(lane, SilentLanes.UNKNOWN));
-    Map<Integer, String> hidden = silent.check(wanted, now);
+    positions.waitingLanes().forEach(lane -> wanted.put(lane, SilentLanes.UNKNOWN_POSITION));
+    Map<Integer, String> hidden = silentLanes.findUnreadableLanes(wanted, now);
     if (!hidden.isEmpty() && warnings.allows("lanes")) {
-      LOG.warn("Cannot read {}, {}", who, text(hidden));
+      LOG.warn("Cannot read {}, {}", topicAndGroup, formatLaneFailures(hidden));
     }
-    Map<Integer, String> lanes = new HashMap<>(positions.failures());
+    Map<Integer, String> lanes = new HashMap<>(positions.failuresByLane());
     lanes.putAll(hidden);
-    lanes.putAll(polls.ofLanes(now, read::containsKey));
-    return lanes.isEmpty() ? Optional.empty() : Optional.of(text(lanes));
+    lanes.putAll(failedPolls.describeLaneFailures(now, read::containsKey));
+    return lanes.isEmpty() ? Optional.empty() : Optional.of(formatLaneFailures(lanes));
   }
 
-  private Optional<String> ofAll(long now) {
-    boolean arriving = arrived && now - arrivedAt < ARRIVING_NANOS;
-    return watch.failure().filter(why -> !arriving).or(() -> polls.ofAll(now)).or(() -> group(now));
+  private Optional<String> describeGeneralFailure(long now) {
+    boolean arriving = recordsArrived && now - lastArrivalNanos < RECENT_ARRIVAL_NANOS;
+    return topicWatch
+        .failure()
+        .filter(why -> !arriving)
+        .or(() -> failedPolls.describeGeneralFailure(now))
+        .or(() -> describeJoinFailure(now));
   }
 
-  private Optional<String> group(long now) {
-    return joined || now - joiningSince < JOINING_NANOS
+  private Optional<String> describeJoinFailure(long now) {
+    return joined || now - joiningSinceNanos < JOIN_GRACE_NANOS
         ? Optional.empty()
         : Optional.of(
             "this member has not joined its group. A rebalance waits for a member that has crashed"
@@ -113,7 +117,7 @@ final class ReadFailures {
                 + " and the topic __consumer_offsets");
   }
 
-  private static String text(Map<Integer, String> lanes) {
+  private static String formatLaneFailures(Map<Integer, String> lanes) {
     Map<String, List<Integer>> byCause = new LinkedHashMap<>();
     new TreeMap<>(lanes)
         .forEach((lane, why) -> byCause.computeIfAbsent(why, any -> new ArrayList<>()).add(lane));
@@ -121,19 +125,19 @@ final class ReadFailures {
     List<Integer> others = new ArrayList<>();
     byCause.forEach(
         (why, some) -> {
-          if (parts.size() < MOST_CAUSES) {
-            parts.add(named(some) + ": " + why);
+          if (parts.size() < MAX_CAUSES) {
+            parts.add(formatLanes(some) + ": " + why);
           } else {
             others.addAll(some);
           }
         });
     if (!others.isEmpty()) {
-      parts.add(named(others) + " cannot be read either");
+      parts.add(formatLanes(others) + " cannot be read either");
     }
     return String.join("; ", parts);
   }
 
-  private static String named(List<Integer> lanes) {
+  private static String formatLanes(List<Integer> lanes) {
     return lanes.stream()
         .sorted()
         .map(String::valueOf)

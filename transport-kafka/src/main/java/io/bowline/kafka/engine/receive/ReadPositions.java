@@ -19,30 +19,31 @@ import org.apache.kafka.common.errors.TimeoutException;
  */
 final class ReadPositions {
   /** Clients from 4.0 on return the positions with the records. */
-  private static final boolean RETURNED =
+  private static final boolean POLL_RETURNS_POSITIONS =
       Arrays.stream(ConsumerRecords.class.getMethods())
           .anyMatch(method -> method.getName().equals("nextOffsets"));
 
   private ReadPositions() {}
 
   /** The positions after a poll that returned these records. */
-  static Map<TopicPartition, OffsetAndMetadata> after(
+  static Map<TopicPartition, OffsetAndMetadata> afterPoll(
       ConsumerRecords<byte[], byte[]> records, Consumer<byte[], byte[]> consumer) {
-    return RETURNED ? records.nextOffsets() : ask(consumer);
+    return POLL_RETURNS_POSITIONS ? records.nextOffsets() : readFromClient(consumer);
   }
 
   /** The position of each partition that has one. The client knows them, so no request is sent. */
-  static Map<TopicPartition, OffsetAndMetadata> ask(Consumer<byte[], byte[]> consumer) {
+  static Map<TopicPartition, OffsetAndMetadata> readFromClient(Consumer<byte[], byte[]> consumer) {
     Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
     for (TopicPartition partition : consumer.assignment()) {
-      next(consumer, partition)
+      positionOf(consumer, partition)
           .ifPresent(
               next -> positions.put(partition, new OffsetAndMetadata(next, Optional.empty(), "")));
     }
     return positions;
   }
 
-  private static OptionalLong next(Consumer<byte[], byte[]> consumer, TopicPartition partition) {
+  private static OptionalLong positionOf(
+      Consumer<byte[], byte[]> consumer, TopicPartition partition) {
     try {
       return OptionalLong.of(consumer.position(partition, Duration.ZERO));
     } catch (TimeoutException notReadYet) {

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The requests of a subscription to the admin client. Only {@link #checkAccess} waits. All but
- * {@link #cleanupPolicy} need only the permissions of a consumer. Thread-safe.
+ * {@link #lookUpCleanupPolicy} need only the permissions of a consumer. Thread-safe.
  */
 public final class ReadingRequests {
   private static final Logger LOG = LoggerFactory.getLogger(ReadingRequests.class);
@@ -49,33 +49,33 @@ public final class ReadingRequests {
   private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(2);
 
   /** The timeout of the other look-ups is long enough for a busy broker. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
 
   /**
    * What the subscriptions of a transport share.
    *
-   * @param foreground the client for what a thread waits for
-   * @param background the client for all other look-ups
-   * @param watch for the periodic check of topics
-   * @param silence for the periodic check of silent lanes
-   * @param positions for what a lane waits for, while other lanes are read
-   * @param awaited for what the polling thread waits for
+   * @param foregroundAdmin the client for what a thread waits for
+   * @param backgroundAdmin the client for all other look-ups
+   * @param topicLookups for the periodic check of topics
+   * @param silentLaneLookups for the periodic check of silent lanes
+   * @param positionLookups for what a lane waits for, while other lanes are read
+   * @param blockingLookups for what the polling thread waits for
    */
   public record Shared(
-      SharedAdmin foreground,
-      SharedAdmin background,
-      Lookups watch,
-      Lookups silence,
-      Lookups positions,
-      Lookups awaited) {
-    public Shared(SharedAdmin foreground, SharedAdmin background) {
+      SharedAdmin foregroundAdmin,
+      SharedAdmin backgroundAdmin,
+      Lookups topicLookups,
+      Lookups silentLaneLookups,
+      Lookups positionLookups,
+      Lookups blockingLookups) {
+    public Shared(SharedAdmin foregroundAdmin, SharedAdmin backgroundAdmin) {
       this(
-          foreground,
-          background,
-          new Lookups(background, WATCH_TIMEOUT, Pace.PERIODIC),
-          new Lookups(background, TIMEOUT, Pace.PERIODIC),
-          new Lookups(background, TIMEOUT, Pace.BACKGROUND),
-          new Lookups(foreground, TIMEOUT, Pace.PROMPT));
+          foregroundAdmin,
+          backgroundAdmin,
+          new Lookups(backgroundAdmin, WATCH_TIMEOUT, Pace.PERIODIC),
+          new Lookups(backgroundAdmin, LOOKUP_TIMEOUT, Pace.PERIODIC),
+          new Lookups(backgroundAdmin, LOOKUP_TIMEOUT, Pace.BACKGROUND),
+          new Lookups(foregroundAdmin, LOOKUP_TIMEOUT, Pace.PROMPT));
     }
   }
 
@@ -83,8 +83,10 @@ public final class ReadingRequests {
   private final String topic;
   private final String group;
 
-  /** The topic's settings, requested in advance for the first call of {@link #cleanupPolicy}. */
-  private final AtomicReference<@Nullable CompletableFuture<KafkaSettings>> firstSettings =
+  /**
+   * The topic's settings, requested in advance for the first call of {@link #lookUpCleanupPolicy}.
+   */
+  private final AtomicReference<@Nullable CompletableFuture<KafkaSettings>> prefetchedSettings =
       new AtomicReference<>();
 
   public ReadingRequests(Shared shared, SubscriptionSpec spec) {
@@ -94,9 +96,9 @@ public final class ReadingRequests {
   }
 
   /** Sends what the start of a subscription waits for; returns the look-up of a commit. */
-  public Future<?> begin() {
-    firstSettings.set(shared.awaited.settings(topic));
-    return shared.awaited.commits(group, List.of(partition(0))).apply(partition(0));
+  public Future<?> startInitialLookups() {
+    prefetchedSettings.set(shared.blockingLookups.settings(topic));
+    return shared.blockingLookups.commits(group, List.of(toPartition(0))).apply(toPartition(0));
   }
 
   /**
@@ -109,35 +111,35 @@ public final class ReadingRequests {
       KafkaAnswers.join(commit);
     } catch (CompletionException e) {
       String who = "topic " + topic + " group " + group;
-      Throwable cause = KafkaAnswers.cause(e);
+      Throwable cause = KafkaAnswers.unwrapCause(e);
       if (KafkaVerdicts.endsSubscription(cause)) {
-        throw KafkaVerdicts.exception(Moment.POLLED, "Subscribing to " + who, cause);
+        throw KafkaVerdicts.toTransportException(Moment.POLLED, "Subscribing to " + who, cause);
       }
       LOG.debug("The committed offsets of {} are not known yet", who, e);
     }
   }
 
   /** The topic, for a {@link TopicWatch}. A cluster that is slow but answers gets more time. */
-  public CompletableFuture<TopicWatch.Seen> topic() {
-    return topic(shared.watch)
+  public CompletableFuture<TopicWatch.Seen> lookUpTopic() {
+    return lookUpTopic(shared.topicLookups)
         .exceptionallyCompose(
             failure ->
-                KafkaAnswers.cause(failure) instanceof TimeoutException
-                        && shared.background.answeredWithin(WATCH_TIMEOUT)
-                    ? topic(shared.silence)
+                KafkaAnswers.unwrapCause(failure) instanceof TimeoutException
+                        && shared.backgroundAdmin.hasAnsweredWithin(WATCH_TIMEOUT)
+                    ? lookUpTopic(shared.silentLaneLookups)
                     : CompletableFuture.failedFuture(failure));
   }
 
-  private CompletableFuture<TopicWatch.Seen> topic(Lookups lookups) {
+  private CompletableFuture<TopicWatch.Seen> lookUpTopic(Lookups lookups) {
     return lookups
         .topic(topic)
         .thenApply(found -> new TopicWatch.Seen(found.topicId(), found.partitions().size()));
   }
 
   /** The ends of lanes without their open transactions, for {@link SilentLanes}. */
-  public Map<Integer, CompletableFuture<Long>> ends(Set<Integer> lanes) {
+  public Map<Integer, CompletableFuture<Long>> lookUpEndOffsets(Set<Integer> lanes) {
     CompletableFuture<Map<Integer, CompletableFuture<Long>>> asked =
-        shared.silence.topic(topic).thenApply(found -> ends(lanes, found));
+        shared.silentLaneLookups.topic(topic).thenApply(found -> lookUpEndOffsets(lanes, found));
     Map<Integer, CompletableFuture<Long>> ends = new HashMap<>();
     for (int lane : lanes) {
       ends.put(lane, asked.thenCompose(all -> Objects.requireNonNull(all.get(lane))));
@@ -146,16 +148,17 @@ public final class ReadingRequests {
   }
 
   /** A lane without a leader is left out of the request, which would wait for one. */
-  private Map<Integer, CompletableFuture<Long>> ends(Set<Integer> lanes, TopicDescription found) {
+  private Map<Integer, CompletableFuture<Long>> lookUpEndOffsets(
+      Set<Integer> lanes, TopicDescription found) {
     Map<Integer, Node> leaders = new HashMap<>();
     List<TopicPartition> wanted = new ArrayList<>();
     for (TopicPartitionInfo info : found.partitions()) {
       if (lanes.contains(info.partition()) && info.leader() != null && !info.leader().isEmpty()) {
         leaders.put(info.partition(), info.leader());
-        wanted.add(partition(info.partition()));
+        wanted.add(toPartition(info.partition()));
       }
     }
-    var offsets = shared.silence.offsets(Offset.STABLE_END, wanted);
+    var offsets = shared.silentLaneLookups.offsets(Offset.STABLE_END, wanted);
     Map<Integer, CompletableFuture<Long>> ends = new HashMap<>();
     for (int lane : lanes) {
       Node leader = leaders.get(lane);
@@ -166,14 +169,14 @@ public final class ReadingRequests {
                   new KafkaException(
                       "there is no leader. Start a broker that has an in-sync replica"))
               : offsets
-                  .apply(partition(lane))
+                  .apply(toPartition(lane))
                   .thenApply(end -> end.offset())
-                  .exceptionallyCompose(failure -> unanswered(leader, failure)));
+                  .exceptionallyCompose(failure -> leaderFailure(leader, failure)));
     }
     return ends;
   }
 
-  private static CompletableFuture<Long> unanswered(Node leader, Throwable failure) {
+  private static CompletableFuture<Long> leaderFailure(Node leader, Throwable failure) {
     return CompletableFuture.failedFuture(
         new KafkaException(
             ("requests to the leader, broker %d at %s:%d, fail with %s. Check that broker, and that"
@@ -182,19 +185,19 @@ public final class ReadingRequests {
                     leader.id(),
                     leader.host(),
                     leader.port(),
-                    KafkaAnswers.cause(failure).getClass().getSimpleName())));
+                    KafkaAnswers.unwrapCause(failure).getClass().getSimpleName())));
   }
 
   /**
    * Looks up lanes. The consumer must not read the commits: it would adopt their leader epochs, and
    * then ignore the metadata of a topic that was created again, whose epochs are lower.
    */
-  public Map<Integer, LaneLookup> lanes(Set<Integer> lanes) {
-    List<TopicPartition> partitions = lanes.stream().map(this::partition).toList();
-    CompletableFuture<TopicWatch.Seen> seen = topic(shared.positions);
-    var commits = shared.positions.commits(group, partitions);
-    var first = shared.positions.offsets(Offset.OLDEST, partitions);
-    var last = shared.positions.offsets(Offset.END, partitions);
+  public Map<Integer, LaneLookup> lookUpLanes(Set<Integer> lanes) {
+    List<TopicPartition> partitions = lanes.stream().map(this::toPartition).toList();
+    CompletableFuture<TopicWatch.Seen> seen = lookUpTopic(shared.positionLookups);
+    var commits = shared.positionLookups.commits(group, partitions);
+    var first = shared.positionLookups.offsets(Offset.OLDEST, partitions);
+    var last = shared.positionLookups.offsets(Offset.END, partitions);
     Map<Integer, LaneLookup> lookups = new HashMap<>();
     for (TopicPartition partition : partitions) {
       CompletableFuture<LaneLookup.Log> log =
@@ -209,56 +212,57 @@ public final class ReadingRequests {
   }
 
   /** How far the group is in a lane, for {@link Fences}. */
-  public CompletableFuture<Fences.Progress> progress(int lane) {
-    TopicPartition partition = partition(lane);
+  public CompletableFuture<Fences.Progress> lookUpProgress(int lane) {
+    TopicPartition partition = toPartition(lane);
     List<TopicPartition> one = List.of(partition);
     CompletableFuture<Long> committed =
         shared
-            .positions
+            .positionLookups
             .commits(group, one)
             .apply(partition)
             .thenApply(commit -> commit.map(OffsetAndMetadata::offset).orElse(0L));
     return shared
-        .positions
+        .positionLookups
         .offsets(Offset.OLDEST, one)
         .apply(partition)
         .thenCombine(committed, (oldest, commit) -> Math.max(oldest.offset(), commit))
         .thenCombine(
-            shared.positions.offsets(Offset.END, one).apply(partition),
+            shared.positionLookups.offsets(Offset.END, one).apply(partition),
             (finished, end) -> new Fences.Progress(finished, end.offset()));
   }
 
   /** The topic's {@code cleanup.policy}, if the broker reports it. Needs DESCRIBE_CONFIGS. */
-  public CompletableFuture<Optional<String>> cleanupPolicy() {
-    CompletableFuture<KafkaSettings> first = firstSettings.getAndSet(null);
-    return (first == null ? shared.awaited.settings(topic) : first)
+  public CompletableFuture<Optional<String>> lookUpCleanupPolicy() {
+    CompletableFuture<KafkaSettings> first = prefetchedSettings.getAndSet(null);
+    return (first == null ? shared.blockingLookups.settings(topic) : first)
         .thenApply(all -> all.text("cleanup.policy"));
   }
 
   /** Whether the leader of a lane remembers a producer that wrote a transaction to it. */
   public CompletableFuture<Boolean> hasTransactions(int lane) {
-    TopicPartition partition = partition(lane);
+    TopicPartition partition = toPartition(lane);
     DescribeProducersOptions options =
-        new DescribeProducersOptions().timeoutMs(SafeSettings.millis(TIMEOUT));
-    return plain(
+        new DescribeProducersOptions().timeoutMs(SafeSettings.toPositiveMillis(LOOKUP_TIMEOUT));
+    return toCompletableFuture(
             shared
-                .foreground
+                .foregroundAdmin
                 .get()
                 .describeProducers(List.of(partition), options)
                 .partitionResult(partition))
-        .thenApply(all -> all.activeProducers().stream().anyMatch(ReadingRequests::transacts));
+        .thenApply(
+            all -> all.activeProducers().stream().anyMatch(ReadingRequests::isTransactional));
   }
 
-  private static boolean transacts(ProducerState producer) {
+  private static boolean isTransactional(ProducerState producer) {
     return producer.coordinatorEpoch().isPresent()
         || producer.currentTransactionStartOffset().isPresent();
   }
 
-  private TopicPartition partition(int lane) {
+  private TopicPartition toPartition(int lane) {
     return new TopicPartition(topic, lane);
   }
 
-  private static <T> CompletableFuture<T> plain(KafkaFuture<T> answer) {
+  private static <T> CompletableFuture<T> toCompletableFuture(KafkaFuture<T> answer) {
     return answer.toCompletionStage().toCompletableFuture();
   }
 }

@@ -26,106 +26,106 @@ final class Rebalances implements ConsumerRebalanceListener {
 
   private final KafkaSubscription subscription;
   private final LaneListener listener;
-  private final String who;
-  private boolean running;
+  private final String topicAndGroup;
+  private boolean inListener;
   private boolean leaving;
-  private long leaveBy;
+  private long leaveDeadlineNanos;
 
-  Rebalances(KafkaSubscription subscription, LaneListener listener, String who) {
+  Rebalances(KafkaSubscription subscription, LaneListener listener, String topicAndGroup) {
     this.subscription = subscription;
     this.listener = listener;
-    this.who = who;
+    this.topicAndGroup = topicAndGroup;
   }
 
   /** Whether a rebalance is running, so that the client cannot be polled. */
-  boolean running() {
-    return running;
+  boolean isInProgress() {
+    return inListener;
   }
 
   /** The subscription is closing: lets the caller settle its messages, and starts the timeout. */
-  void leave() {
-    Set<Integer> lanes = new TreeSet<>(subscription.held());
+  void beginLeaving() {
+    Set<Integer> lanes = new TreeSet<>(subscription.assignedLanes());
     if (!lanes.isEmpty()) {
-      report(() -> listener.revoking(lanes));
+      notifyListener(() -> listener.revoking(lanes));
     }
     leaving = true;
-    leaveBy = System.nanoTime() + subscription.patience().toNanos();
+    leaveDeadlineNanos = System.nanoTime() + subscription.brokerTimeout().toNanos();
   }
 
   @Override
   public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-    Set<Integer> lanes = lanes(partitions);
+    Set<Integer> lanes = toLanes(partitions);
     if (leaving) {
-      subscription.ignore(lanes);
-      subscription.commitLast(patience()); // this poll may begin another rebalance
+      subscription.onAssignedWhileClosing(lanes);
+      subscription.commitLast(remainingTimeout()); // this poll may begin another rebalance
       return;
     }
-    subscription.take(lanes);
+    subscription.onAssigned(lanes);
     if (!lanes.isEmpty()) {
-      report(() -> listener.assigned(lanes));
+      notifyListener(() -> listener.assigned(lanes));
     }
   }
 
   @Override
   public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-    Set<Integer> lanes = held(partitions);
+    Set<Integer> lanes = toHeldLanes(partitions);
     if (!lanes.isEmpty()) {
-      report(() -> listener.revoking(lanes));
-      subscription.commitLast(patience());
-      subscription.drop(lanes);
+      notifyListener(() -> listener.revoking(lanes));
+      subscription.commitLast(remainingTimeout());
+      subscription.dropLanes(lanes);
     }
   }
 
   @Override
   public void onPartitionsLost(Collection<TopicPartition> partitions) {
-    Set<Integer> lanes = held(partitions);
+    Set<Integer> lanes = toHeldLanes(partitions);
     if (!lanes.isEmpty()) {
       LOG.warn(
           "{}: lanes {} lost: this member did not poll or answer in time (max.poll.interval.ms,"
               + " session.timeout.ms), or the broker forgot it. Their messages will be redelivered",
-          who,
+          topicAndGroup,
           lanes);
-      subscription.lose(lanes);
-      report(() -> listener.lost(lanes));
+      subscription.onLanesLost(lanes);
+      notifyListener(() -> listener.lost(lanes));
     }
   }
 
   /** The log of a lane was cut back: deliveries from it are void, and a new assignment begins. */
-  void startOver(int lane) {
-    report(() -> listener.lost(Set.of(lane)));
-    report(() -> listener.assigned(Set.of(lane)));
+  void reportLaneRestart(int lane) {
+    notifyListener(() -> listener.lost(Set.of(lane)));
+    notifyListener(() -> listener.assigned(Set.of(lane)));
   }
 
   /** The topic of these lanes was deleted: deliveries from it are void. */
-  void deleted(Set<Integer> lanes) {
+  void reportTopicDeleted(Set<Integer> lanes) {
     if (!lanes.isEmpty()) {
-      report(() -> listener.lost(lanes));
+      notifyListener(() -> listener.lost(lanes));
     }
   }
 
-  void missed(Loss loss) {
-    report(() -> listener.missed(loss));
+  void reportLoss(Loss loss) {
+    notifyListener(() -> listener.missed(loss));
   }
 
   /** The longest wait for the broker: what is left of the timeout if the member is leaving. */
-  Duration patience() {
+  Duration remainingTimeout() {
     return leaving
-        ? Duration.ofNanos(Math.max(0, leaveBy - System.nanoTime()))
-        : subscription.patience();
+        ? Duration.ofNanos(Math.max(0, leaveDeadlineNanos - System.nanoTime()))
+        : subscription.brokerTimeout();
   }
 
-  private void report(Runnable event) {
+  private void notifyListener(Runnable event) {
     if (leaving) {
       return;
     }
-    running = true;
+    inListener = true;
     try {
       event.run();
     } catch (RuntimeException e) {
       // An exception of the listener would make the client fail the whole poll.
-      LOG.error("{}: the lane listener failed", who, e);
+      LOG.error("{}: the lane listener failed", topicAndGroup, e);
     } finally {
-      running = false;
+      inListener = false;
     }
   }
 
@@ -133,13 +133,13 @@ final class Rebalances implements ConsumerRebalanceListener {
    * Keeps only the lanes that the subscription holds: a client that is being replaced still revokes
    * the lanes of its deleted topic.
    */
-  private Set<Integer> held(Collection<TopicPartition> partitions) {
-    Set<Integer> lanes = lanes(partitions);
-    lanes.retainAll(subscription.held());
+  private Set<Integer> toHeldLanes(Collection<TopicPartition> partitions) {
+    Set<Integer> lanes = toLanes(partitions);
+    lanes.retainAll(subscription.assignedLanes());
     return lanes;
   }
 
-  private static Set<Integer> lanes(Collection<TopicPartition> partitions) {
+  private static Set<Integer> toLanes(Collection<TopicPartition> partitions) {
     Set<Integer> lanes = new TreeSet<>();
     partitions.forEach(partition -> lanes.add(partition.partition()));
     return lanes;

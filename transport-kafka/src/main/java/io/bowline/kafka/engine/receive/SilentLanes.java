@@ -20,46 +20,47 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SilentLanes {
   /** How long a lane is silent before the first request, and the interval of requests. */
-  static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
+  static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** How long stored messages may take to arrive: the client's request timeout. */
-  static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(30);
+  static final long MAX_FETCH_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
    * How many requests in a row must fail before that is reported: one fails whenever a leader
    * changes.
    */
-  private static final int PROOF = 2;
+  private static final int FAILURES_BEFORE_REPORT = 2;
 
   /** Stands for the position of a lane whose position has not been looked up yet. */
-  static final long UNKNOWN = Long.MAX_VALUE;
+  static final long UNKNOWN_POSITION = Long.MAX_VALUE;
 
   private static final class Silence {
     final long position;
-    long askAt;
-    @Nullable CompletableFuture<Long> end;
-    int failures;
-    boolean behind;
-    long behindSince;
-    @Nullable String why;
+    long nextLookupNanos;
+    @Nullable CompletableFuture<Long> pendingEndOffset;
+    int consecutiveFailures;
+    boolean behindLogEnd;
+    long behindSinceNanos;
+    @Nullable String failureReason;
 
     Silence(long position, long now) {
       this.position = position;
-      askAt = now + PERIOD_NANOS;
+      nextLookupNanos = now + CHECK_INTERVAL_NANOS;
     }
   }
 
-  private final Function<Set<Integer>, Map<Integer, CompletableFuture<Long>>> ends;
-  private final Map<Integer, Silence> silent = new HashMap<>();
+  private final Function<Set<Integer>, Map<Integer, CompletableFuture<Long>>> endOffsetLookup;
+  private final Map<Integer, Silence> silenceByLane = new HashMap<>();
 
   /**
    * Checks silent lanes through this look-up.
    *
-   * @param ends the offset up to which each lane can be read, or a failure whose message says why
-   *     that is not known
+   * @param endOffsetLookup the offset up to which each lane can be read, or a failure whose message
+   *     says why that is not known
    */
-  public SilentLanes(Function<Set<Integer>, Map<Integer, CompletableFuture<Long>>> ends) {
-    this.ends = ends;
+  public SilentLanes(
+      Function<Set<Integer>, Map<Integer, CompletableFuture<Long>>> endOffsetLookup) {
+    this.endOffsetLookup = endOffsetLookup;
   }
 
   /**
@@ -67,56 +68,58 @@ public final class SilentLanes {
    *
    * @param positions of the lanes that should be read at present
    */
-  Map<Integer, String> check(Map<Integer, Long> positions, long now) {
-    silent
+  Map<Integer, String> findUnreadableLanes(Map<Integer, Long> positions, long now) {
+    silenceByLane
         .entrySet()
         .removeIf(lane -> lane.getValue().position != positions.getOrDefault(lane.getKey(), -1L));
     Set<Integer> due = new HashSet<>();
     Map<Integer, String> reasons = new HashMap<>();
     positions.forEach(
         (lane, position) -> {
-          Silence silence = silent.computeIfAbsent(lane, any -> new Silence(position, now));
+          Silence silence = silenceByLane.computeIfAbsent(lane, any -> new Silence(position, now));
           takeAnswer(silence, now);
-          if (silence.end == null && now - silence.askAt >= 0) {
+          if (silence.pendingEndOffset == null && now - silence.nextLookupNanos >= 0) {
             due.add(lane);
-            silence.askAt = now + PERIOD_NANOS;
+            silence.nextLookupNanos = now + CHECK_INTERVAL_NANOS;
           }
-          if (silence.why != null) {
-            reasons.put(lane, silence.why);
+          if (silence.failureReason != null) {
+            reasons.put(lane, silence.failureReason);
           }
         });
     if (!due.isEmpty()) {
-      Map<Integer, CompletableFuture<Long>> asked = ends.apply(due);
-      silent.forEach((lane, silence) -> silence.end = asked.getOrDefault(lane, silence.end));
+      Map<Integer, CompletableFuture<Long>> asked = endOffsetLookup.apply(due);
+      silenceByLane.forEach(
+          (lane, silence) ->
+              silence.pendingEndOffset = asked.getOrDefault(lane, silence.pendingEndOffset));
     }
     return reasons;
   }
 
   private static void takeAnswer(Silence silence, long now) {
-    CompletableFuture<Long> end = silence.end;
+    CompletableFuture<Long> end = silence.pendingEndOffset;
     if (end == null || !end.isDone()) {
       return;
     }
-    silence.end = null;
+    silence.pendingEndOffset = null;
     try {
-      answered(silence, end.join(), now);
+      onEndOffset(silence, end.join(), now);
     } catch (CompletionException e) {
-      silence.behind = false;
-      silence.askAt = now;
-      if (++silence.failures >= PROOF) {
-        silence.why = KafkaAnswers.cause(e).getMessage();
+      silence.behindLogEnd = false;
+      silence.nextLookupNanos = now;
+      if (++silence.consecutiveFailures >= FAILURES_BEFORE_REPORT) {
+        silence.failureReason = KafkaAnswers.unwrapCause(e).getMessage();
       }
     }
   }
 
-  private static void answered(Silence silence, long end, long now) {
-    if (!silence.behind) {
-      silence.behindSince = now;
+  private static void onEndOffset(Silence silence, long end, long now) {
+    if (!silence.behindLogEnd) {
+      silence.behindSinceNanos = now;
     }
-    silence.behind = end > silence.position;
-    silence.failures = 0;
-    silence.why =
-        silence.behind && now - silence.behindSince >= BEHIND_NANOS
+    silence.behindLogEnd = end > silence.position;
+    silence.consecutiveFailures = 0;
+    silence.failureReason =
+        silence.behindLogEnd && now - silence.behindSinceNanos >= MAX_FETCH_DELAY_NANOS
             ? ("the leader has messages from offset %d on, but fetches do not return them. See the"
                     + " logs of the client and of that broker; on a slow link, lower"
                     + " fetch.max.bytes")

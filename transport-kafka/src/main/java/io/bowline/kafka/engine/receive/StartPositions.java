@@ -33,7 +33,7 @@ public final class StartPositions {
   private static final Logger LOG = LoggerFactory.getLogger(StartPositions.class);
 
   /** A lane whose position cannot be looked up for this long is logged. */
-  private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long WARN_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** How a position relates to what the group has read. */
   enum Kind {
@@ -56,75 +56,77 @@ public final class StartPositions {
   record Start(int lane, OffsetAndMetadata position, Kind kind, @Nullable Loss loss) {}
 
   private static final class Waiting {
-    final OptionalLong rejected;
-    final long since;
-    long askAt;
+    final OptionalLong rejectedOffset;
+    final long waitingSinceNanos;
+    long nextLookupNanos;
     @Nullable LaneLookup lookup;
 
     /** How many look-ups in a row have shown that the commit belongs to another log. */
-    int contradictions;
+    int commitMismatches;
 
     /** Why the look-ups fail, and what to do. */
     @Nullable String failure;
 
-    Waiting(OptionalLong rejected, long now) {
-      this.rejected = rejected;
-      since = now;
-      askAt = now;
+    Waiting(OptionalLong rejectedOffset, long now) {
+      this.rejectedOffset = rejectedOffset;
+      waitingSinceNanos = now;
+      nextLookupNanos = now;
     }
 
-    void askAgain(long now) {
+    void scheduleRetry(long now) {
       lookup = null;
-      askAt = now + TopicWatch.DOUBT_NANOS;
+      nextLookupNanos = now + TopicWatch.RECHECK_INTERVAL_NANOS;
     }
   }
 
   private final Function<Set<Integer>, Map<Integer, LaneLookup>> lookups;
-  private final TopicWatch watch;
-  private final String who;
-  private final Map<Integer, Waiting> waiting = new HashMap<>();
+  private final TopicWatch topicWatch;
+  private final String topicAndGroup;
+  private final Map<Integer, Waiting> waitingLanes = new HashMap<>();
   private final OncePerMinute warnings = new OncePerMinute();
 
   /**
    * Decides start positions from the results of these look-ups.
    *
-   * @param who topic and group, for the log
+   * @param topicAndGroup topic and group, for the log
    */
   StartPositions(
-      Function<Set<Integer>, Map<Integer, LaneLookup>> lookups, TopicWatch watch, String who) {
+      Function<Set<Integer>, Map<Integer, LaneLookup>> lookups,
+      TopicWatch topicWatch,
+      String topicAndGroup) {
     this.lookups = lookups;
-    this.watch = watch;
-    this.who = who;
+    this.topicWatch = topicWatch;
+    this.topicAndGroup = topicAndGroup;
   }
 
-  void assigned(int lane, long now) {
-    waiting.put(lane, new Waiting(OptionalLong.empty(), now));
+  void onAssigned(int lane, long now) {
+    waitingLanes.put(lane, new Waiting(OptionalLong.empty(), now));
   }
 
   /** The log of a lane does not have the next offset to read. */
-  void rejected(int lane, long position, long now) {
-    waiting.putIfAbsent(lane, new Waiting(OptionalLong.of(position), now));
+  void onOffsetRejected(int lane, long position, long now) {
+    waitingLanes.putIfAbsent(lane, new Waiting(OptionalLong.of(position), now));
   }
 
   /** Stops looking up the positions of revoked lanes. */
-  void drop(Set<Integer> lanes) {
-    waiting.keySet().removeAll(lanes);
+  void dropLanes(Set<Integer> lanes) {
+    waitingLanes.keySet().removeAll(lanes);
   }
 
   /** Whether a lane has no position, so that it must not be read. */
-  boolean waits(int lane) {
-    return !waiting.isEmpty() && waiting.containsKey(lane);
+  boolean isWaiting(int lane) {
+    return !waitingLanes.isEmpty() && waitingLanes.containsKey(lane);
   }
 
   /** The lanes that have no position, as a view. */
-  Set<Integer> waiting() {
-    return waiting.keySet();
+  Set<Integer> waitingLanes() {
+    return waitingLanes.keySet();
   }
 
   /** Why lanes have no position, if their look-ups fail. */
-  Map<Integer, String> failures() {
+  Map<Integer, String> failuresByLane() {
     Map<Integer, String> reasons = new HashMap<>();
-    waiting.forEach(
+    waitingLanes.forEach(
         (lane, state) -> {
           if (state.failure != null) {
             reasons.put(lane, state.failure);
@@ -134,8 +136,8 @@ public final class StartPositions {
   }
 
   /** Whether any lane has no position. */
-  boolean anyWaits() {
-    return !waiting.isEmpty();
+  boolean hasWaitingLanes() {
+    return !waitingLanes.isEmpty();
   }
 
   /**
@@ -145,16 +147,16 @@ public final class StartPositions {
    *     the loss is reported where it occurs
    * @throws RuntimeException if the subscription can never work again
    */
-  List<Start> decide(long now, IntPredicate hasRecords) {
-    if (waiting.isEmpty()) {
+  List<Start> resolveStarts(long now, IntPredicate hasRecords) {
+    if (waitingLanes.isEmpty()) {
       return List.of();
     }
-    ask(now);
+    sendDueLookups(now);
     List<Start> starts = new ArrayList<>();
-    waiting.forEach(
+    waitingLanes.forEach(
         (lane, state) -> {
           try {
-            Start start = decide(lane, state, now).orElse(null);
+            Start start = resolveStart(lane, state, now).orElse(null);
             if (start != null) {
               state.failure = null;
               if (start.kind() != Kind.AHEAD || !hasRecords.test(lane)) {
@@ -162,73 +164,79 @@ public final class StartPositions {
               }
             }
           } catch (CompletionException e) {
-            failed(lane, state, e, now);
+            onLookupFailed(lane, state, e, now);
           }
         });
-    starts.forEach(start -> waiting.remove(start.lane()));
+    starts.forEach(start -> waitingLanes.remove(start.lane()));
     logNewLanes(starts);
     return starts;
   }
 
-  private Optional<Start> decide(int lane, Waiting state, long now) {
+  private Optional<Start> resolveStart(int lane, Waiting state, long now) {
     LaneLookup lookup = state.lookup;
     if (lookup == null || !lookup.topic().isDone()) {
       return Optional.empty();
     }
-    if (!watch.agreesWith(lookup.topic().join())) {
-      state.contradictions = 0;
-      state.askAgain(now);
+    if (!topicWatch.agreesWith(lookup.topic().join())) {
+      state.commitMismatches = 0;
+      state.scheduleRetry(now);
       return Optional.empty();
     }
-    if (state.rejected.isEmpty()) {
-      return lookup.commit().isDone() ? byCommit(lane, state, lookup, now) : Optional.empty();
+    if (state.rejectedOffset.isEmpty()) {
+      return lookup.commit().isDone()
+          ? startFromCommit(lane, state, lookup, now)
+          : Optional.empty();
     }
     return Optional.ofNullable(lookup.log().getNow(null))
-        .map(log -> afterRejection(lane, state.rejected.getAsLong(), log));
+        .map(log -> startAfterRejection(lane, state.rejectedOffset.getAsLong(), log));
   }
 
-  private void ask(long now) {
+  private void sendDueLookups(long now) {
     Set<Integer> due = new HashSet<>();
-    waiting.forEach(
+    waitingLanes.forEach(
         (lane, state) -> {
-          if (state.lookup == null && now - state.askAt >= 0) {
+          if (state.lookup == null && now - state.nextLookupNanos >= 0) {
             due.add(lane);
           }
         });
     if (!due.isEmpty()) {
       lookups
           .apply(due)
-          .forEach((lane, lookup) -> Objects.requireNonNull(waiting.get(lane)).lookup = lookup);
+          .forEach(
+              (lane, lookup) -> Objects.requireNonNull(waitingLanes.get(lane)).lookup = lookup);
     }
   }
 
-  private Optional<Start> byCommit(int lane, Waiting state, LaneLookup lookup, long now) {
+  private Optional<Start> startFromCommit(int lane, Waiting state, LaneLookup lookup, long now) {
     OffsetAndMetadata commit = lookup.commit().join().orElse(null);
-    if (commit != null && watch.isOfThis(commit)) {
+    if (commit != null && topicWatch.isForCurrentTopic(commit)) {
       return Optional.of(new Start(lane, commit, Kind.COMMITTED, null));
     }
     LaneLookup.Log log = lookup.log().getNow(null);
     if (log == null) {
       return Optional.empty();
     }
-    if (commit != null && !watch.isOfAnother(commit) && !isAhead(commit, log.leaderEpoch())) {
+    if (commit != null
+        && !topicWatch.isForDeletedTopic(commit)
+        && !isCommitAheadOfLog(commit, log.leaderEpoch())) {
       return Optional.of(new Start(lane, commit, Kind.COMMITTED, null));
     }
-    if (commit != null && ++state.contradictions < TopicWatch.PROOF) {
-      state.askAgain(now); // the broker that answered may lag behind the commit
+    if (commit != null && ++state.commitMismatches < TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID) {
+      state.scheduleRetry(now); // the broker that answered may lag behind the commit
       return Optional.empty();
     }
     // Kafka deletes the commits of a topic with it.
-    boolean deleted = commit != null || watch.sawDeletionOf(lane);
-    Loss loss = deleted ? KafkaLosses.deletion(watch.id(), lane, log) : null;
-    return Optional.of(oldest(lane, log, Kind.FIRST, loss));
+    boolean deleted = commit != null || topicWatch.sawDeletionOf(lane);
+    Loss loss = deleted ? KafkaLosses.byDeletion(topicWatch.id(), lane, log) : null;
+    return Optional.of(startAtOldest(lane, log, Kind.FIRST, loss));
   }
 
   /**
    * Whether a commit has a higher leader epoch than its partition. Epochs never decrease, so such a
    * commit is for another log.
    */
-  public static boolean isAhead(OffsetAndMetadata commit, Optional<Integer> leaderEpoch) {
+  public static boolean isCommitAheadOfLog(
+      OffsetAndMetadata commit, Optional<Integer> leaderEpoch) {
     return commit.leaderEpoch().orElse(0) > leaderEpoch.orElse(Integer.MAX_VALUE);
   }
 
@@ -237,33 +245,35 @@ public final class StartPositions {
    * leader epochs, which start again with a recreated topic, and earlier messages may never have
    * been read.
    */
-  private Start afterRejection(int lane, long position, LaneLookup.Log log) {
-    return position < log.oldest()
-        ? oldest(lane, log, Kind.AHEAD, KafkaLosses.retention(watch.id(), lane, position, log))
-        : oldest(lane, log, Kind.BACK, KafkaLosses.truncation(watch.id(), lane, position, log));
+  private Start startAfterRejection(int lane, long position, LaneLookup.Log log) {
+    return position < log.oldestOffset()
+        ? startAtOldest(
+            lane, log, Kind.AHEAD, KafkaLosses.byRetention(topicWatch.id(), lane, position, log))
+        : startAtOldest(
+            lane, log, Kind.BACK, KafkaLosses.byTruncation(topicWatch.id(), lane, position, log));
   }
 
-  private static Start oldest(int lane, LaneLookup.Log log, Kind kind, @Nullable Loss loss) {
-    return new Start(lane, new OffsetAndMetadata(log.oldest()), kind, loss);
+  private static Start startAtOldest(int lane, LaneLookup.Log log, Kind kind, @Nullable Loss loss) {
+    return new Start(lane, new OffsetAndMetadata(log.oldestOffset()), kind, loss);
   }
 
-  private void failed(int lane, Waiting state, CompletionException failure, long now) {
-    rethrowIfFinal(failure);
-    state.askAgain(now);
+  private void onLookupFailed(int lane, Waiting state, CompletionException failure, long now) {
+    rethrowIfFatal(failure);
+    state.scheduleRetry(now);
     state.failure =
         "the look-up of the position fails: %s. Check the lane's leader and the group's coordinator"
-            .formatted(KafkaAnswers.cause(failure).toString().replaceFirst("\\.$", ""));
-    if (now - state.since >= QUIET_NANOS && warnings.allows("lookup")) {
+            .formatted(KafkaAnswers.unwrapCause(failure).toString().replaceFirst("\\.$", ""));
+    if (now - state.waitingSinceNanos >= WARN_AFTER_NANOS && warnings.allows("lookup")) {
       LOG.warn(
           "{} lane {} is not read, because the look-up of its position fails; it is retried. If"
               + " this lasts, check the topic, the lane's leader and the group's coordinator: {}",
-          who,
+          topicAndGroup,
           lane,
-          KafkaAnswers.cause(failure).toString());
+          KafkaAnswers.unwrapCause(failure).toString());
     }
   }
 
-  private static void rethrowIfFinal(CompletionException failure) {
+  private static void rethrowIfFatal(CompletionException failure) {
     if (failure.getCause() instanceof RuntimeException cause
         && KafkaVerdicts.endsSubscription(cause)) {
       throw cause;
@@ -282,7 +292,7 @@ public final class StartPositions {
           "{} has no committed offsets for lanes {}, and starts with their oldest messages. Unless"
               + " the group or these lanes are new, check the name of the group, and whether it had"
               + " no member for offsets.retention.minutes",
-          who,
+          topicAndGroup,
           lanes);
     }
   }

@@ -22,20 +22,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TopicWatch {
   /** How many answers in a row must show another id before the topic counts as recreated. */
-  static final int PROOF = 3;
+  static final int ANSWERS_TO_CONFIRM_NEW_ID = 3;
 
   /** The answers in a row that prove a return to the previous id, which lagging brokers report. */
-  static final int PROOF_OF_RETURN = 20;
+  static final int ANSWERS_TO_CONFIRM_OLD_ID = 20;
 
   /** The interval of look-ups while the topic's id is in doubt. */
-  static final long DOUBT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  static final long RECHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The interval of look-ups while no broker answers. */
-  private static final long SHORT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long OUTAGE_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final String COMMIT = "bowline-topic=";
+  private static final String COMMIT_METADATA_PREFIX = "bowline-topic=";
 
   /**
    * A topic as one broker reports it.
@@ -44,81 +44,84 @@ public final class TopicWatch {
    */
   public record Seen(Uuid id, int lanes) {}
 
-  private final String cluster;
-  private final Supplier<CompletableFuture<Seen>> question;
+  private final String clusterId;
+  private final Supplier<CompletableFuture<Seen>> topicLookup;
   private final ConsumingConnection connection;
-  private final AtomicBoolean asking = new AtomicBoolean();
-  private volatile long askedAt = System.nanoTime();
+  private final AtomicBoolean lookupInFlight = new AtomicBoolean();
+  private volatile long lastLookupNanos = System.nanoTime();
   private volatile Uuid id;
 
   /** The topic's number of lanes; 0 until a second answer has confirmed its id. */
-  private int lanes;
+  private int laneCount;
 
-  private Seen previous = new Seen(Uuid.ZERO_UUID, 0);
-  private Uuid candidate = Uuid.ZERO_UUID;
-  private int inARow;
-  private volatile boolean inDoubt;
-  private volatile boolean lost;
+  private Seen previousTopic = new Seen(Uuid.ZERO_UUID, 0);
+  private Uuid candidateId = Uuid.ZERO_UUID;
+  private int candidateAnswersInARow;
+  private volatile boolean idInDoubt;
+  private volatile boolean connectionLost;
   private volatile @Nullable String failure;
   private volatile boolean closed;
 
   /**
    * Starts to watch a topic.
    *
-   * @param cluster the id of the cluster: offsets that were copied from another one are not
+   * @param clusterId the id of the cluster: offsets that were copied from another one are not
    *     compared
    * @param id the present id of the topic
-   * @param question a short request for the topic
+   * @param topicLookup a short request for the topic
    */
   public TopicWatch(
-      String cluster,
+      String clusterId,
       Uuid id,
-      Supplier<CompletableFuture<Seen>> question,
+      Supplier<CompletableFuture<Seen>> topicLookup,
       ConsumingConnection connection) {
-    this.cluster = cluster;
+    this.clusterId = clusterId;
     this.id = id;
-    this.question = question;
+    this.topicLookup = topicLookup;
     this.connection = connection;
   }
 
   /** Sends the request if the last one was long enough ago. Does not wait. */
   void checkIfDue() {
     long now = System.nanoTime();
-    long period = lost ? SHORT_NANOS : inDoubt ? DOUBT_NANOS : PERIOD_NANOS;
-    if (closed || now - askedAt < period || !asking.compareAndSet(false, true)) {
+    long period =
+        connectionLost
+            ? OUTAGE_CHECK_INTERVAL_NANOS
+            : idInDoubt ? RECHECK_INTERVAL_NANOS : CHECK_INTERVAL_NANOS;
+    if (closed || now - lastLookupNanos < period || !lookupInFlight.compareAndSet(false, true)) {
       return;
     }
-    askedAt = now;
+    lastLookupNanos = now;
     var unused =
-        question
+        topicLookup
             .get()
             .whenComplete(
                 (seen, failure) -> {
-                  answered(seen, failure);
-                  asking.set(false);
+                  onLookupCompleted(seen, failure);
+                  lookupInFlight.set(false);
                 });
   }
 
   /** Records an answer, or why there is none. */
-  synchronized void answered(@Nullable Seen seen, @Nullable Throwable failure) {
+  synchronized void onLookupCompleted(@Nullable Seen seen, @Nullable Throwable failure) {
     if (closed) {
       return;
     }
     if (seen != null) {
-      count(seen);
+      trackTopicId(seen);
     }
-    lost =
+    connectionLost =
         failure != null
-            && !(KafkaAnswers.cause(failure) instanceof UnknownTopicOrPartitionException);
-    this.failure = failure == null ? null : explained(KafkaAnswers.cause(failure));
-    if (lost) {
+            && !(KafkaAnswers.unwrapCause(failure) instanceof UnknownTopicOrPartitionException);
+    this.failure = failure == null ? null : describeFailure(KafkaAnswers.unwrapCause(failure));
+    if (connectionLost) {
       connection.unanswered(this, "no broker of the cluster answers");
     } else {
       connection.answered(this);
     }
   }
 
-  private static String explained(Throwable seen) {
+  private static String describeFailure(Throwable seen) {
     if (seen instanceof UnknownTopicOrPartitionException) {
       return "the topic does not exist. Create it again, or stop this consumer";
     }
@@ -132,29 +135,32 @@ public final class TopicWatch {
     return Optional.ofNullable(failure);
   }
 
-  private void count(Seen seen) {
+  private void trackTopicId(Seen seen) {
     if (!agreesWith(seen)) {
-      inARow = seen.id().equals(candidate) ? inARow + 1 : 1;
-      candidate = seen.id();
-      int proof = candidate.equals(previous.id()) ? PROOF_OF_RETURN : PROOF;
-      if (inARow < proof && !id.equals(Uuid.ZERO_UUID)) {
+      candidateAnswersInARow = seen.id().equals(candidateId) ? candidateAnswersInARow + 1 : 1;
+      candidateId = seen.id();
+      int proof =
+          candidateId.equals(previousTopic.id())
+              ? ANSWERS_TO_CONFIRM_OLD_ID
+              : ANSWERS_TO_CONFIRM_NEW_ID;
+      if (candidateAnswersInARow < proof && !id.equals(Uuid.ZERO_UUID)) {
         return;
       }
-      previous = new Seen(id, id.equals(Uuid.ZERO_UUID) ? 0 : lanes);
-      lanes = seen.lanes();
-      id = candidate;
+      previousTopic = new Seen(id, id.equals(Uuid.ZERO_UUID) ? 0 : laneCount);
+      laneCount = seen.lanes();
+      id = candidateId;
     }
-    inARow = 0;
-    inDoubt = false;
+    candidateAnswersInARow = 0;
+    idInDoubt = false;
   }
 
   /** Whether an answer is about the topic of {@link #id}. If not, the next request comes sooner. */
   synchronized boolean agreesWith(Seen seen) {
     if (seen.id().equals(id) || seen.id().equals(Uuid.ZERO_UUID)) {
-      lanes = Math.max(lanes, seen.lanes());
+      laneCount = Math.max(laneCount, seen.lanes());
       return true;
     }
-    inDoubt = true;
+    idInDoubt = true;
     return false;
   }
 
@@ -164,43 +170,43 @@ public final class TopicWatch {
   }
 
   /** The number of lanes; 0 if it is not known yet. */
-  synchronized int lanes() {
-    return lanes;
+  synchronized int laneCount() {
+    return laneCount;
   }
 
   /** Whether a topic with this lane was deleted while it was watched. */
   synchronized boolean sawDeletionOf(int lane) {
-    return lane < previous.lanes();
+    return lane < previousTopic.lanes();
   }
 
   /** The metadata of a commit for a topic of this id. */
-  String commit(Uuid read) {
-    return commit(read, cluster);
+  String commitMetadata(Uuid topicId) {
+    return commitMetadata(topicId, clusterId);
   }
 
   /** The metadata of a commit for a topic of this id in this cluster. */
-  public static String commit(Uuid read, String cluster) {
-    return COMMIT + read + "@" + cluster;
+  public static String commitMetadata(Uuid topicId, String cluster) {
+    return COMMIT_METADATA_PREFIX + topicId + "@" + cluster;
   }
 
   /** Whether a commit names the present topic. */
-  boolean isOfThis(OffsetAndMetadata committed) {
-    return !id.equals(Uuid.ZERO_UUID) && commit(id).equals(committed.metadata());
+  boolean isForCurrentTopic(OffsetAndMetadata committed) {
+    return !id.equals(Uuid.ZERO_UUID) && commitMetadata(id).equals(committed.metadata());
   }
 
   /** Whether a commit was made for a topic of the same name that was deleted since. */
-  boolean isOfAnother(OffsetAndMetadata committed) {
-    return isOfAnother(committed, id, cluster);
+  boolean isForDeletedTopic(OffsetAndMetadata committed) {
+    return isForDeletedTopic(committed, id, clusterId);
   }
 
   /** Whether a commit was made in this cluster for a topic with another id. */
-  public static boolean isOfAnother(OffsetAndMetadata committed, Uuid id, String cluster) {
+  public static boolean isForDeletedTopic(OffsetAndMetadata committed, Uuid id, String cluster) {
     String metadata = committed.metadata();
     return metadata != null
-        && metadata.startsWith(COMMIT)
+        && metadata.startsWith(COMMIT_METADATA_PREFIX)
         && metadata.endsWith("@" + cluster)
-        && !metadata.equals(commit(id, cluster))
-        && !metadata.equals(commit(Uuid.ZERO_UUID, cluster))
+        && !metadata.equals(commitMetadata(id, cluster))
+        && !metadata.equals(commitMetadata(Uuid.ZERO_UUID, cluster))
         && !id.equals(Uuid.ZERO_UUID);
   }
 

@@ -19,35 +19,36 @@ public final class BatchLimits {
   private static final Logger LOG = LoggerFactory.getLogger(BatchLimits.class);
 
   private final SafeSettings settings;
-  private final Function<String, Optional<Long>> lookup;
-  private final Map<String, Long> lastKnown = new ConcurrentHashMap<>();
+  private final Function<String, Optional<Long>> limitLookup;
+  private final Map<String, Long> lastKnownLimits = new ConcurrentHashMap<>();
 
   /**
    * Sends no request: a topic's limit is looked up when it is needed.
    *
-   * @param lookup the {@code max.message.bytes} of a topic; empty without the permission to ask
+   * @param limitLookup the {@code max.message.bytes} of a topic; empty without the permission to
+   *     ask
    */
-  public BatchLimits(SafeSettings settings, Function<String, Optional<Long>> lookup) {
+  public BatchLimits(SafeSettings settings, Function<String, Optional<Long>> limitLookup) {
     this.settings = settings;
-    this.lookup = lookup;
+    this.limitLookup = limitLookup;
   }
 
   /** Whether a topic accepts the large batches of ordinary sends. */
-  public boolean takesLargeBatches(String topic) {
+  public boolean acceptsLargeBatches(String topic) {
     int bytes = SafeSettings.LARGE_BATCH_BYTES;
-    return settings.allowsBatchesOf(bytes) && limit(topic).orElse(0L) >= withMargin(bytes);
+    return settings.allowsBatchesOf(bytes) && lookUpLimit(topic).orElse(0L) >= withMargin(bytes);
   }
 
   /**
    * Whether a topic accepts a whole run of an outbox relay as one batch, on which the relay's rate
    * depends.
    */
-  public boolean takesRunBatches(String topic) {
+  public boolean acceptsRunBatches(String topic) {
     if (!settings.allowsBatchesOf(SafeSettings.RUN_BATCH_BYTES)) {
       return false;
     }
     long needed = withMargin(SafeSettings.RUN_BATCH_BYTES);
-    Optional<Long> limit = limit(topic);
+    Optional<Long> limit = lookUpLimit(topic);
     if (limit.orElse(0L) >= needed) {
       return true;
     }
@@ -67,12 +68,12 @@ public final class BatchLimits {
     return 2L * bytes;
   }
 
-  private Optional<Long> limit(String topic) {
+  private Optional<Long> lookUpLimit(String topic) {
     try {
-      lookup.apply(topic).ifPresent(bytes -> lastKnown.put(topic, bytes));
+      limitLookup.apply(topic).ifPresent(bytes -> lastKnownLimits.put(topic, bytes));
     } catch (TransportException | NumberFormatException unknown) {
       LOG.debug("The max.message.bytes of topic {} cannot be read now", topic, unknown);
     }
-    return Optional.ofNullable(lastKnown.get(topic));
+    return Optional.ofNullable(lastKnownLimits.get(topic));
   }
 }

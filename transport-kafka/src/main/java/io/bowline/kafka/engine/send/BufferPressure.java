@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
  * room, and the others fail at once. Thread-safe.
  */
 final class BufferPressure {
-  static final String CAUSE = "buffer";
+  static final String BLOCKED_CAUSE = "buffer";
 
   /** How long after a send found no room the next one may wait for it. */
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -18,7 +18,7 @@ final class BufferPressure {
   private final BrokerEvents events;
   private final LongSupplier clock;
   private volatile boolean full;
-  private volatile long lastTried;
+  private volatile long lastAttemptNanos;
 
   BufferPressure(BrokerEvents events, LongSupplier clock) {
     this.clock = clock;
@@ -29,44 +29,44 @@ final class BufferPressure {
    * Whether a send should fail at once. While the buffer is full, one send in each interval is let
    * through.
    */
-  boolean rejects(long now) {
+  boolean shouldRejectSend(long now) {
     if (!full) {
       return false;
     }
-    if (now - lastTried < CHECK_INTERVAL_NANOS) {
+    if (now - lastAttemptNanos < CHECK_INTERVAL_NANOS) {
       return true;
     }
-    lastTried = now;
+    lastAttemptNanos = now;
     return false;
   }
 
   /** Records that a send found no room in the client's buffer in time. */
-  synchronized void found() {
-    lastTried = clock.getAsLong();
+  synchronized void onBufferFull() {
+    lastAttemptNanos = clock.getAsLong();
     if (!full) {
       full = true;
       events.blocked(
-          CAUSE,
+          BLOCKED_CAUSE,
           "the Kafka client's buffer is full (buffer.memory): messages arrive faster than the"
               + " broker stores them");
     }
   }
 
-  boolean full() {
+  boolean isFull() {
     return full;
   }
 
   /** Records that the client's buffer has room again. */
-  void over() {
+  void onRoomAvailable() {
     if (full) {
-      ended();
+      reportUnblocked();
     }
   }
 
-  private synchronized void ended() {
+  private synchronized void reportUnblocked() {
     if (full) {
       full = false;
-      events.unblocked(CAUSE);
+      events.unblocked(BLOCKED_CAUSE);
     }
   }
 }

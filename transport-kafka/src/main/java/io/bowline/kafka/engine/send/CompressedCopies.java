@@ -26,22 +26,23 @@ public final class CompressedCopies implements AutoCloseable {
   private static final String GZIP = "gzip";
   private static final String ZSTD = "zstd";
 
-  private final Function<String, KafkaSender> opener;
-  private final Map<String, KafkaSender> senders = new HashMap<>();
-  private final ExecutorService thread = ProducerClient.thread("bowline-kafka-copies");
+  private final Function<String, KafkaSender> senderFactory;
+  private final Map<String, KafkaSender> sendersByCodec = new HashMap<>();
+  private final ExecutorService executor =
+      ProducerClient.newOnDemandExecutor("bowline-kafka-copies");
   private boolean closed;
 
   /**
    * Opens senders by this function.
    *
-   * @param opener receives the {@code compression.type}
+   * @param senderFactory receives the {@code compression.type}
    */
-  public CompressedCopies(Function<String, KafkaSender> opener) {
-    this.opener = opener;
+  public CompressedCopies(Function<String, KafkaSender> senderFactory) {
+    this.senderFactory = senderFactory;
   }
 
   /** Whether a copy was refused for its size, so that compression may help. */
-  static boolean mayHelp(Outgoing message, TransportException failure) {
+  static boolean mayCompressionHelp(Outgoing message, TransportException failure) {
     return message.raw().isPresent()
         && failure.isOfMessage()
         && failure.getCause() instanceof RecordTooLargeException;
@@ -67,26 +68,27 @@ public final class CompressedCopies implements AutoCloseable {
 
     void start() {
       try {
-        thread.execute(this::handOver);
+        executor.execute(this::handOver);
       } catch (RejectedExecutionException e) {
-        failClosed();
+        failBecauseClosed();
       }
     }
 
     private void handOver() {
-      KafkaSender sender = sender(codec);
+      KafkaSender sender = senderFor(codec);
       if (sender == null) {
-        failClosed();
+        failBecauseClosed();
         return;
       }
-      sender.warm(copy.topic());
+      sender.preloadPartitions(copy.topic());
       sender.handOver(copy, this);
     }
 
-    private void failClosed() {
+    private void failBecauseClosed() {
       result.failed(
           new TransportException(
-              Verdict.REFUSED, tried() + " failed: the transport is closed. Open another."));
+              Verdict.REFUSED,
+              describeOperation() + " failed: the transport is closed. Open another."));
     }
 
     @Override
@@ -96,29 +98,29 @@ public final class CompressedCopies implements AutoCloseable {
 
     @Override
     public void failed(TransportException failure) {
-      if (!mayHelp(copy, failure)) {
+      if (!mayCompressionHelp(copy, failure)) {
         result.failed(failure);
       } else if (codec.equals(GZIP) && hasZstd()) {
         new Attempt(copy, ZSTD, result).start();
       } else {
-        result.failed(TransportException.ofMessage(tooLarge(), failure.getCause()));
+        result.failed(TransportException.ofMessage(describeTooLarge(), failure.getCause()));
       }
     }
 
-    private String tooLarge() {
+    private String describeTooLarge() {
       long needed = copy.body().length + (long) SafeSettings.COPY_HEADROOM_BYTES;
       String client =
-          needed > SafeSettings.LARGEST_COPY_BYTES
+          needed > SafeSettings.MAX_COPY_BYTES
               ? ", and the property max.request.size to the same"
               : "";
       return ("%s failed: this copy with a body of %d bytes is too large, also when compressed."
               + " Raise the topic's limit: kafka-configs.sh --bootstrap-server … --alter --topic %s"
               + " --add-config max.message.bytes=%d%s.")
-          .formatted(tried(), copy.body().length, copy.topic(), needed, client);
+          .formatted(describeOperation(), copy.body().length, copy.topic(), needed, client);
     }
 
-    private String tried() {
-      return KafkaSend.tried(copy.messageId(), copy.topic(), copy.lane());
+    private String describeOperation() {
+      return KafkaSend.describeOperation(copy.messageId(), copy.topic(), copy.lane());
     }
   }
 
@@ -132,8 +134,8 @@ public final class CompressedCopies implements AutoCloseable {
     }
   }
 
-  private synchronized @Nullable KafkaSender sender(String codec) {
-    return closed ? null : senders.computeIfAbsent(codec, opener);
+  private synchronized @Nullable KafkaSender senderFor(String codec) {
+    return closed ? null : sendersByCodec.computeIfAbsent(codec, senderFactory);
   }
 
   /**
@@ -145,7 +147,7 @@ public final class CompressedCopies implements AutoCloseable {
     synchronized (this) {
       closed = true;
     }
-    thread.shutdown();
-    senders.values().forEach(KafkaSender::closeAtOnce);
+    executor.shutdown();
+    sendersByCodec.values().forEach(KafkaSender::closeAtOnce);
   }
 }

@@ -5,7 +5,7 @@ import io.bowline.transport.BrokerEvents;
 
 /** Tracks whether messages reach the broker. Thread-safe. */
 final class ConnectionState {
-  private static final String CONNECTION = "publishing";
+  private static final String CONNECTION_NAME = "publishing";
 
   private final BrokerEvents events;
   private boolean lost;
@@ -14,10 +14,10 @@ final class ConnectionState {
     this.events = events;
   }
 
-  synchronized void lost(String why) {
+  synchronized void markLost(String why) {
     if (!lost) {
       lost = true;
-      events.lost(CONNECTION, why);
+      events.lost(CONNECTION_NAME, why);
     }
   }
 
@@ -29,10 +29,10 @@ final class ConnectionState {
    * Reports the connection as restored: a message was stored, or the broker answers and none is
    * left to store.
    */
-  synchronized void stored() {
+  synchronized void markRestored() {
     if (lost) {
       lost = false;
-      events.restored(CONNECTION);
+      events.restored(CONNECTION_NAME);
     }
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * any number (KAFKA-14359; {@code ProducerAppendInfo.checkSequence} of broker 4.4.0). If the first
  * batch then fails, for example because the leader has moved, the second one is stored before the
  * first is retried. Therefore the first message of a lane is sent alone; likewise after a failure,
- * and after {@link #IDLE_NANOS} without a message, because brokers forget idle producers.
+ * and after {@link #MAX_IDLE_NANOS} without a message, because brokers forget idle producers.
  *
  * <p><b>The topic may refuse the message</b> ({@link TopicLimits}). It is sent alone, because the
  * broker would refuse its whole batch, and the client would have to repeat the batches behind it.
@@ -42,84 +42,84 @@ final class KafkaLane {
    * After this idle time the broker is assumed to have forgotten the producer. It is well below
    * {@code producer.id.expiration.ms}, by default a day.
    */
-  static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** How many bytes are handed over between two checks of the client's buffer. */
   private static final int CREDIT_BYTES = 32 << 10;
 
   /** How many bytes may wait in each lane, however many wait in the others. */
-  private static final int OWN_WAITING_BYTES = 1 << 20;
+  private static final int GUARANTEED_WAITING_BYTES = 1 << 20;
 
   /** How long answers may be missing before the lane gets no further credit. */
-  private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private static final String PRODUCER_FAILED =
+  private static final String PRODUCER_FAILED_REASON =
       "its producer failed before it was handed over. Retry.";
-  static final String EARLIER_FAILED =
+  static final String EARLIER_FAILED_REASON =
       "it waited for an earlier message of its lane, which failed, and was not handed over."
           + " Retry after that one.";
-  private static final String TOO_MANY =
+  private static final String TOO_MANY_WAITING_REASON =
       "too many messages of its lane wait for the broker. Retry.";
 
   private record Waiting(Outgoing message, ProducerRecord<byte[], byte[]> record, KafkaSend send) {}
 
-  private final ProducerClient instance;
+  private final ProducerClient client;
   private final String topic;
   private final int number;
   private final TopicLimits limits;
   private final TopicLookup lookup;
-  private final SendQueue inClient;
+  private final SendQueue sendsInClient;
 
   /**
    * Whether messages may go to the client without taking the lock, since nothing holds them back.
    */
-  private volatile boolean open;
+  private volatile boolean fastPathOpen;
 
   // The next two fields are estimates: concurrent senders may lose an update.
-  private long lastSent;
-  private long credit;
+  private long lastSentNanos;
+  private long creditBytes;
 
   // The following fields are guarded by this lane's lock.
-  private final Deque<Waiting> waiting = new ArrayDeque<>(0);
-  private final LateReceipts late = new LateReceipts();
+  private final Deque<Waiting> waitingSends = new ArrayDeque<>(0);
+  private final LateReceipts lateReceipts = new LateReceipts();
   private long waitingBytes;
-  private boolean known;
-  private @Nullable KafkaSend alone;
+  private boolean brokerKnowsProducer;
+  private @Nullable KafkaSend exclusiveSend;
   private boolean handingOver;
   private boolean closed;
 
   /** Sends that have ended at their deadline, and that the client still has. */
-  private int overdue;
+  private int overdueSends;
 
   /**
    * Failures that are being reported. A new message fails at once, because its sender may not know
    * yet that an earlier one has failed.
    */
-  private int failing;
+  private int failuresBeingReported;
 
-  private @Nullable TransportException failingWith;
+  private @Nullable TransportException currentFailure;
 
   /** When the send that was answered last had been requested. */
-  private final AtomicLong answered = new AtomicLong();
+  private final AtomicLong lastAnsweredSendNanos = new AtomicLong();
 
   // The following fields are written by the periodic check of deadlines.
-  private long answeredSeen;
-  private long progressAt;
+  private long answeredSendAtLastCheck;
+  private long lastProgressNanos;
   private volatile boolean silent;
 
   KafkaLane(
-      ProducerClient instance, String topic, int number, TopicLimits limits, TopicLookup lookup) {
-    this.instance = instance;
+      ProducerClient client, String topic, int number, TopicLimits limits, TopicLookup lookup) {
+    this.client = client;
     this.topic = topic;
     this.number = number;
     this.limits = limits;
     this.lookup = lookup;
-    inClient = new SendQueue(KafkaSend.ended(this));
-    progressAt = instance.openedAt();
+    sendsInClient = new SendQueue(KafkaSend.createSentinel(this));
+    lastProgressNanos = client.openedAtNanos();
   }
 
-  ProducerClient instance() {
-    return instance;
+  ProducerClient client() {
+    return client;
   }
 
   String topic() {
@@ -139,16 +139,16 @@ final class KafkaLane {
   }
 
   /** Passes a message to the client, or keeps it until it may follow. */
-  void take(Outgoing message, ProducerRecord<byte[], byte[]> record, KafkaSend send) {
-    boolean idle = send.sentAt() - lastSent > IDLE_NANOS;
-    lastSent = send.sentAt();
-    long left = credit - size(message);
-    if (open && !idle && left > 0 && !limits.mayRefuse(message)) {
-      credit = left;
-      inClient.add(send);
+  void handOverOrQueue(Outgoing message, ProducerRecord<byte[], byte[]> record, KafkaSend send) {
+    boolean idle = send.sentAtNanos() - lastSentNanos > MAX_IDLE_NANOS;
+    lastSentNanos = send.sentAtNanos();
+    long left = creditBytes - estimateBytes(message);
+    if (fastPathOpen && !idle && left > 0 && !limits.mayRefuse(message)) {
+      creditBytes = left;
+      sendsInClient.add(send);
       send.handOver(record);
     } else {
-      decide(new Waiting(message, record, send), idle).run();
+      admitOrQueue(new Waiting(message, record, send), idle).run();
     }
   }
 
@@ -156,90 +156,95 @@ final class KafkaLane {
    * The size of a message, with a guess for key and headers. It is capped, so that one message that
    * will be refused does not take the room of those behind it.
    */
-  private static long size(Outgoing message) {
-    return Math.min(message.body().length + 128L, OWN_WAITING_BYTES);
+  private static long estimateBytes(Outgoing message) {
+    return Math.min(message.body().length + 128L, GUARANTEED_WAITING_BYTES);
   }
 
   /** Admits, queues or rejects a message, and returns the action to run outside the lock. */
-  private synchronized Runnable decide(Waiting next, boolean idle) {
-    open = false; // closed first, so that later answers take the lock
+  private synchronized Runnable admitOrQueue(Waiting next, boolean idle) {
+    fastPathOpen = false; // closed first, so that later answers take the lock
     try {
       if (closed) {
-        return () -> next.send.reject(PRODUCER_FAILED);
+        return () -> next.send.reject(PRODUCER_FAILED_REASON);
       }
-      TransportException earlier = failingWith;
+      TransportException earlier = currentFailure;
       if (earlier != null) {
         return () -> rejectAfter(earlier, next.send);
       }
-      known &= !(idle && isDrained());
-      if (waiting.isEmpty() && !handingOver && mayGo(next.message)) {
-        return admit(next);
+      brokerKnowsProducer &= !(idle && isDrained());
+      if (waitingSends.isEmpty() && !handingOver && canHandOver(next.message)) {
+        return admitToClient(next);
       }
-      if (waitingBytes > OWN_WAITING_BYTES && instance.hasTooManyWaiting()) {
-        return () -> next.send.reject(TOO_MANY);
+      if (waitingBytes > GUARANTEED_WAITING_BYTES && client.hasTooManyWaiting()) {
+        return () -> next.send.reject(TOO_MANY_WAITING_REASON);
       }
-      waiting.add(next);
-      countWaiting(size(next.message));
+      waitingSends.add(next);
+      addWaitingBytes(estimateBytes(next.message));
       return () -> {};
     } finally {
-      updateOpen();
+      updateFastPath();
     }
   }
 
-  private boolean mayGo(Outgoing message) {
-    if (alone != null || overdue > 0 || failing > 0) {
+  private boolean canHandOver(Outgoing message) {
+    if (exclusiveSend != null || overdueSends > 0 || failuresBeingReported > 0) {
       return false;
     }
     boolean mayFollow =
-        known
+        brokerKnowsProducer
             && !limits.mayRefuse(message)
-            && (credit > size(message) || (!silent && instance.hasRoom()));
+            && (creditBytes > estimateBytes(message) || (!silent && client.hasRoom()));
     return mayFollow || isDrained();
   }
 
   /** Whether all sends that were handed over have ended. */
   boolean isDrained() {
-    return inClient.oldest() == null;
+    return sendsInClient.oldestInFlight() == null;
   }
 
-  private Runnable admit(Waiting next) {
-    Receipt stored = late.take(next.message);
+  private Runnable admitToClient(Waiting next) {
+    Receipt stored = lateReceipts.take(next.message);
     if (stored != null) {
       return () -> next.send.confirm(stored);
     }
-    if (!known || limits.mayRefuse(next.message)) {
-      alone = next.send;
-      next.send.testsLimits = true;
+    if (!brokerKnowsProducer || limits.mayRefuse(next.message)) {
+      exclusiveSend = next.send;
+      next.send.mayRaiseLimits = true;
     }
-    long left = credit - size(next.message);
-    credit = left > 0 ? left : CREDIT_BYTES;
-    inClient.add(next.send);
+    long left = creditBytes - estimateBytes(next.message);
+    creditBytes = left > 0 ? left : CREDIT_BYTES;
+    sendsInClient.add(next.send);
     return () -> next.send.handOver(next.record);
   }
 
-  private void countWaiting(long bytes) {
+  private void addWaitingBytes(long bytes) {
     waitingBytes += bytes;
-    instance.countWaiting(bytes);
+    client.addWaitingBytes(bytes);
   }
 
-  private void updateOpen() {
-    boolean held = alone != null || overdue > 0 || failing > 0 || handingOver || closed;
-    open = known && !held && waiting.isEmpty() && late.isEmpty();
+  private void updateFastPath() {
+    boolean held =
+        exclusiveSend != null
+            || overdueSends > 0
+            || failuresBeingReported > 0
+            || handingOver
+            || closed;
+    fastPathOpen = brokerKnowsProducer && !held && waitingSends.isEmpty() && lateReceipts.isEmpty();
   }
 
   /** Whether messages were handed over after this one. */
-  boolean isFollowed(KafkaSend send) {
-    return inClient.isFollowed(send);
+  boolean hasSendsAfter(KafkaSend send) {
+    return sendsInClient.hasSendsAfter(send);
   }
 
   /** Whether later messages wait for the end of this send. */
-  synchronized boolean isAlone(KafkaSend send) {
-    return alone == send;
+  synchronized boolean isExclusive(KafkaSend send) {
+    return exclusiveSend == send;
   }
 
   /** The broker has answered a send that was requested at this time. */
-  void answered(long sentAt) {
-    answered.lazySet(sentAt);
+  void onAnswered(long sentAt) {
+    lastAnsweredSendNanos.lazySet(sentAt);
   }
 
   /**
@@ -247,62 +252,62 @@ final class KafkaLane {
    *
    * @param stored whether this producer has stored it
    */
-  void settled(KafkaSend send, boolean stored) {
-    inClient.ended();
-    if (!open) {
+  void onSettled(KafkaSend send, boolean stored) {
+    sendsInClient.onSendEnded();
+    if (!fastPathOpen) {
       synchronized (this) {
-        if (alone == send) {
-          alone = null;
-          known |= stored;
+        if (exclusiveSend == send) {
+          exclusiveSend = null;
+          brokerKnowsProducer |= stored;
         }
-        resume();
+        resumeHandOver();
       }
     }
   }
 
   /** The client has finished with an overdue send. */
-  synchronized void answeredLate(Outgoing message, @Nullable Receipt receipt) {
-    overdue--;
+  synchronized void onLateAnswer(Outgoing message, @Nullable Receipt receipt) {
+    overdueSends--;
     if (receipt != null) {
-      late.add(message, receipt, instance.now());
+      lateReceipts.add(message, receipt, client.nowNanos());
     }
-    resume();
+    resumeHandOver();
   }
 
-  private void resume() {
-    Waiting next = waiting.peek();
-    if (next != null && !handingOver && mayGo(next.message)) {
+  private void resumeHandOver() {
+    Waiting next = waitingSends.peek();
+    if (next != null && !handingOver && canHandOver(next.message)) {
       handingOver = true;
       // Waiting messages are handed over on another thread: this one may be the client's, which
       // frees the room that a send needs.
-      instance.later(this::handOverWaiting);
+      client.runOnHandOverThread(this::handOverWaiting);
     }
-    updateOpen();
+    updateFastPath();
   }
 
   private void handOverWaiting() {
-    for (Runnable step = nextWaiting(); step != null; step = nextWaiting()) {
+    for (Runnable step = admitNextWaiting(); step != null; step = admitNextWaiting()) {
       step.run();
     }
   }
 
-  private synchronized @Nullable Runnable nextWaiting() {
-    Waiting next = waiting.peek();
-    if (next == null || !mayGo(next.message)) {
+  private synchronized @Nullable Runnable admitNextWaiting() {
+    Waiting next = waitingSends.peek();
+    if (next == null || !canHandOver(next.message)) {
       handingOver = false;
-      updateOpen();
+      updateFastPath();
       return null;
     }
-    waiting.remove();
-    countWaiting(-size(next.message));
-    return admit(next);
+    waitingSends.remove();
+    addWaitingBytes(-estimateBytes(next.message));
+    return admitToClient(next);
   }
 
   /**
    * Runs the report of a failure that later messages must not pass, and fails all that wait: they
    * must not be stored before its retry. After the last report, the next message is sent alone.
    */
-  void fail(TransportException failure, Runnable report) {
+  void reportAndFailWaiting(TransportException failure, Runnable report) {
     List<Waiting> dropped = beginFailing(failure);
     try {
       report.run();
@@ -313,24 +318,24 @@ final class KafkaLane {
   }
 
   private synchronized List<Waiting> beginFailing(TransportException failure) {
-    failing++;
-    failingWith = failure;
-    known = false;
+    failuresBeingReported++;
+    currentFailure = failure;
+    brokerKnowsProducer = false;
     return removeWaiting();
   }
 
   private synchronized void endFailing() {
-    if (--failing == 0) {
-      failingWith = null;
+    if (--failuresBeingReported == 0) {
+      currentFailure = null;
     }
-    updateOpen();
+    updateFastPath();
   }
 
   private List<Waiting> removeWaiting() {
-    List<Waiting> all = List.copyOf(waiting);
-    waiting.clear();
-    countWaiting(-waitingBytes);
-    updateOpen();
+    List<Waiting> all = List.copyOf(waitingSends);
+    waitingSends.clear();
+    addWaitingBytes(-waitingBytes);
+    updateFastPath();
     return all;
   }
 
@@ -343,37 +348,38 @@ final class KafkaLane {
     if (earlier.verdict() == Verdict.REFUSED && seen != null) {
       send.refuse(seen);
     } else {
-      send.reject(EARLIER_FAILED);
+      send.reject(EARLIER_FAILED_REASON);
     }
   }
 
   /** Counts a send that ends while the client has it, if it had not ended before. */
-  synchronized boolean becomesOverdue(KafkaSend send) {
-    boolean ended = send.endOverdue();
+  synchronized boolean tryMarkOverdue(KafkaSend send) {
+    boolean ended = send.tryEndAsOverdue();
     if (ended) {
-      overdue++;
+      overdueSends++;
     }
     return ended;
   }
 
   /** Whether messages wait to be handed over. */
-  synchronized boolean holdsSomeBack() {
-    return handingOver || (!waiting.isEmpty() && overdue == 0);
+  synchronized boolean hasWaitingMessages() {
+    return handingOver || (!waitingSends.isEmpty() && overdueSends == 0);
   }
 
   /** Whether the client has messages whose sends have ended. */
   synchronized boolean isStalled() {
-    return overdue > 0;
+    return overdueSends > 0;
   }
 
   /** Whether a send that waits or is in flight meets a condition. */
-  synchronized boolean holds(Predicate<KafkaSend> condition) {
-    return inClient.holds(condition) || waiting.stream().map(Waiting::send).anyMatch(condition);
+  synchronized boolean hasSendMatching(Predicate<KafkaSend> condition) {
+    return sendsInClient.hasSendMatching(condition)
+        || waitingSends.stream().map(Waiting::send).anyMatch(condition);
   }
 
   /** Whether the lane has sends in flight, and is not stalled. */
   synchronized boolean isBusy() {
-    return overdue == 0 && !(waiting.isEmpty() && isDrained());
+    return overdueSends == 0 && !(waitingSends.isEmpty() && isDrained());
   }
 
   /** Accepts no more messages; those that still wait were not handed over. */
@@ -383,13 +389,15 @@ final class KafkaLane {
       closed = true;
       dropped = removeWaiting();
     }
-    dropped.forEach(each -> each.send.reject(PRODUCER_FAILED));
+    dropped.forEach(each -> each.send.reject(PRODUCER_FAILED_REASON));
   }
 
   /** Ends all sends in flight. */
-  void abandon(String why) {
-    for (KafkaSend oldest = inClient.oldest(); oldest != null; oldest = inClient.oldest()) {
-      oldest.giveUp(why);
+  void abandonSends(String why) {
+    for (KafkaSend oldest = sendsInClient.oldestInFlight();
+        oldest != null;
+        oldest = sendsInClient.oldestInFlight()) {
+      oldest.failAsUnknown(why);
     }
   }
 
@@ -399,12 +407,12 @@ final class KafkaLane {
    * @return when the send that was answered last had been requested; null without an answer
    */
   @Nullable Long noteAnswers(long now) {
-    long seen = answered.get();
-    if (seen == answeredSeen) {
+    long seen = lastAnsweredSendNanos.get();
+    if (seen == answeredSendAtLastCheck) {
       return null;
     }
-    answeredSeen = seen;
-    progressAt = now;
+    answeredSendAtLastCheck = seen;
+    lastProgressNanos = now;
     return seen;
   }
 
@@ -412,48 +420,54 @@ final class KafkaLane {
    * Ends the sends that have seen no progress for the timeout. Progress is an answer in this lane,
    * or in another one to a send that was requested earlier: the lanes share a connection.
    *
-   * @param ahead the earliest request that was answered in any lane since the last call, or null
+   * @param earliestAnsweredNanos the earliest request that was answered in any lane since the last
+   *     call, or null
    * @return how long the lane has been waiting for progress, in nanoseconds; negative if it is not
    */
-  long checkDeadlines(long now, @Nullable Long ahead, long timeout, String noAnswer) {
-    KafkaSend first = first();
-    if (first != null && ahead != null && ahead - first.sentAt() < 0) {
-      progressAt = now;
+  long checkDeadlines(
+      long now, @Nullable Long earliestAnsweredNanos, long timeoutNanos, String noAnswer) {
+    KafkaSend first = oldestSend();
+    if (first != null
+        && earliestAnsweredNanos != null
+        && earliestAnsweredNanos - first.sentAtNanos() < 0) {
+      lastProgressNanos = now;
     }
-    if (first != null && waited(first, now) >= timeout) {
-      instance.unreachable(topic); // the topic may now have fewer partitions
+    if (first != null && nanosWithoutProgress(first, now) >= timeoutNanos) {
+      client.onTopicUnreachable(topic); // the topic may now have fewer partitions
     }
-    for (; first != null && waited(first, now) >= timeout; first = first()) {
-      if (first == inClient.oldest()) {
-        first.giveUp(noAnswer);
+    for (;
+        first != null && nanosWithoutProgress(first, now) >= timeoutNanos;
+        first = oldestSend()) {
+      if (first == sendsInClient.oldestInFlight()) {
+        first.failAsUnknown(noAnswer);
       } else {
         KafkaSend expired = first;
-        instance.report(() -> failWaiting(expired, noAnswer));
+        client.runFailureReport(() -> failWaiting(expired, noAnswer));
       }
     }
-    long waited = first == null ? -1 : waited(first, now);
-    silent = waited >= SILENT_NANOS;
-    if (open) {
+    long waited = first == null ? -1 : nanosWithoutProgress(first, now);
+    silent = waited >= MAX_SILENCE_NANOS;
+    if (fastPathOpen) {
       return waited;
     }
     synchronized (this) {
-      late.expire(now - timeout);
-      resume(); // other lanes may have freed room
-      return overdue > 0 ? now - progressAt : waited;
+      lateReceipts.clearIfOlderThan(now - timeoutNanos);
+      resumeHandOver(); // other lanes may have freed room
+      return overdueSends > 0 ? now - lastProgressNanos : waited;
     }
   }
 
-  private long waited(KafkaSend send, long now) {
-    return Math.min(now - send.sentAt(), now - progressAt);
+  private long nanosWithoutProgress(KafkaSend send, long now) {
+    return Math.min(now - send.sentAtNanos(), now - lastProgressNanos);
   }
 
-  private @Nullable KafkaSend first() {
-    KafkaSend oldest = inClient.oldest();
-    if (oldest != null || open) {
+  private @Nullable KafkaSend oldestSend() {
+    KafkaSend oldest = sendsInClient.oldestInFlight();
+    if (oldest != null || fastPathOpen) {
       return oldest;
     }
     synchronized (this) {
-      Waiting next = waiting.peek();
+      Waiting next = waitingSends.peek();
       return next == null ? null : next.send;
     }
   }
@@ -466,7 +480,7 @@ final class KafkaLane {
             + " exists and that the partition has a leader and enough replicas.";
     List<Waiting> dropped;
     synchronized (this) {
-      Waiting next = waiting.peek();
+      Waiting next = waitingSends.peek();
       if (next == null || next.send != first) {
         return;
       }

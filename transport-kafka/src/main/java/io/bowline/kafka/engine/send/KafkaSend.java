@@ -27,12 +27,12 @@ import org.jspecify.annotations.Nullable;
  * the message, and the lane gets the client's result.
  */
 final class KafkaSend implements Callback {
-  private static final AtomicReferenceFieldUpdater<KafkaSend, SendCallback> RESULT =
+  private static final AtomicReferenceFieldUpdater<KafkaSend, SendCallback> RESULT_UPDATER =
       AtomicReferenceFieldUpdater.newUpdater(KafkaSend.class, SendCallback.class, "result");
 
   private final String messageId;
   private final KafkaLane lane;
-  private final long sentAt;
+  private final long sentAtNanos;
   private final boolean inRun;
 
   /** The receiver of the result or, after the end, how the send ended. */
@@ -58,34 +58,34 @@ final class KafkaSend implements Callback {
    * Set while {@code producer.send} runs: a callback on this same thread came before the message
    * was in a batch. Another thread may read a stale value, but never finds itself.
    */
-  private @Nullable Thread handingOver;
+  private @Nullable Thread handOverThread;
 
   /**
    * Whether this send's confirm may raise the {@link TopicLimits}; set before the hand-over. For
    * all others the client's thread does not read the message, which is not in its cache.
    */
-  boolean testsLimits;
+  boolean mayRaiseLimits;
 
   /** The message being sent; null once the client has reported its result. */
   private @Nullable Outgoing message;
 
-  KafkaSend(@Nullable Outgoing message, KafkaLane lane, long sentAt, SendCallback result) {
+  KafkaSend(@Nullable Outgoing message, KafkaLane lane, long sentAtNanos, SendCallback result) {
     this.message = message;
     this.messageId = message == null ? "" : message.messageId();
     this.lane = lane;
-    this.sentAt = sentAt;
+    this.sentAtNanos = sentAtNanos;
     this.result = result;
     this.inRun = result.isInRun();
   }
 
   /** An ended send, for the front of a lane's queue. */
-  static KafkaSend ended(KafkaLane lane) {
+  static KafkaSend createSentinel(KafkaLane lane) {
     return new KafkaSend(null, lane, 0, End.OVER);
   }
 
   /** The time of the request, by {@link System#nanoTime}. */
-  long sentAt() {
-    return sentAt;
+  long sentAtNanos() {
+    return sentAtNanos;
   }
 
   /** Whether the send has ended, with or without a result of the client. */
@@ -98,22 +98,22 @@ final class KafkaSend implements Callback {
   }
 
   void handOver(ProducerRecord<byte[], byte[]> record) {
-    Throwable missing = lane.lookup().failure(sentAt);
+    Throwable missing = lane.lookup().recentFailure(sentAtNanos);
     if (missing != null) {
-      clientFailed(Moment.HANDING_OVER, missing, false);
+      onClientFailure(Moment.HANDING_OVER, missing, false);
       return;
     }
     // The tracing agent is suppressed on any thread, since it would replace the trace in the
     // record's headers.
     TracingAgent.Scope scope = TracingAgent.suppress();
-    handingOver = Thread.currentThread();
+    handOverThread = Thread.currentThread();
     try {
       // The callback receives everything that the future has.
-      var unused = lane.instance().producer().send(record, this);
+      var unused = lane.client().producer().send(record, this);
     } catch (RuntimeException e) {
-      clientFailed(Moment.HANDING_OVER, e, true);
+      onClientFailure(Moment.HANDING_OVER, e, true);
     } finally {
-      handingOver = null;
+      handOverThread = null;
       scope.close();
     }
   }
@@ -121,59 +121,60 @@ final class KafkaSend implements Callback {
   @Override
   public void onCompletion(@Nullable RecordMetadata metadata, @Nullable Exception exception) {
     if (exception == null && metadata != null) {
-      lane.instance().stored();
+      lane.client().onMessageStored();
       // There is no offset if the broker recognised a retry of the client as a duplicate.
       String position = metadata.hasOffset() ? Long.toString(metadata.offset()) : "";
-      stored(new Receipt(messageId, lane.topic(), lane.number(), position), true);
+      onStored(new Receipt(messageId, lane.topic(), lane.number(), position), true);
       return;
     }
     Throwable seen = exception == null ? new IllegalStateException("no answer") : exception;
-    if (Thread.currentThread() == handingOver) {
-      clientFailed(Moment.HANDING_OVER, seen, false);
+    if (Thread.currentThread() == handOverThread) {
+      onClientFailure(Moment.HANDING_OVER, seen, false);
     } else {
-      boolean again = lane.instance().metrics().mayHaveTriedAgainSince(lane.topic(), sentAt);
-      clientFailed(again ? Moment.LATER_ANSWER : Moment.FIRST_ANSWER, seen, false);
+      boolean again = lane.client().metrics().mayHaveRetriedSince(lane.topic(), sentAtNanos);
+      onClientFailure(again ? Moment.LATER_ANSWER : Moment.FIRST_ANSWER, seen, false);
     }
   }
 
-  private void stored(Receipt receipt, boolean byThisProducer) {
+  private void onStored(Receipt receipt, boolean byThisProducer) {
     Outgoing sent = message;
     if (sent == null) {
       return;
     }
     message = null;
-    if (byThisProducer && testsLimits) {
-      lane.limits().stored(sent);
+    if (byThisProducer && mayRaiseLimits) {
+      lane.limits().onStored(sent);
     }
-    lane.answered(sentAt);
-    SendCallback to = end();
+    lane.onAnswered(sentAtNanos);
+    SendCallback to = markEnded();
     if (to == End.OVERDUE) {
-      lane.answeredLate(sent, receipt);
+      lane.onLateAnswer(sent, receipt);
     } else {
       to.confirmed(receipt);
-      lane.settled(this, byThisProducer);
+      lane.onSettled(this, byThisProducer);
     }
   }
 
-  private void clientFailed(Moment moment, Throwable seen, boolean thrown) {
+  private void onClientFailure(Moment moment, Throwable seen, boolean thrown) {
     Outgoing sent = message;
     if (sent == null) {
       return;
     }
-    TransportException failure = KafkaVerdicts.exception(moment, tried(), seen);
-    ProducerClient instance = lane.instance();
+    TransportException failure =
+        KafkaVerdicts.toTransportException(moment, describeOperation(), seen);
+    ProducerClient instance = lane.client();
     boolean ownFault =
         seen instanceof RecordTooLargeException || seen instanceof InvalidRecordException;
     if (ownFault && moment != Moment.HANDING_OVER) {
-      lane.limits().refused(sent);
-      lane.answered(sentAt);
+      lane.limits().onRefused(sent);
+      lane.onAnswered(sentAtNanos);
     }
-    if (CompressedCopies.mayHelp(sent, failure)
-        && lane.isAlone(this)
-        && instance.compress(sent, new Compressed(sent))) {
+    if (CompressedCopies.mayCompressionHelp(sent, failure)
+        && lane.isExclusive(this)
+        && instance.trySendCompressed(sent, new Compressed(sent))) {
       return;
     }
-    instance.report(() -> reportClientFailure(sent, moment, seen, thrown, failure));
+    instance.runFailureReport(() -> reportClientFailure(sent, moment, seen, thrown, failure));
   }
 
   private void reportClientFailure(
@@ -182,24 +183,24 @@ final class KafkaSend implements Callback {
     // A client that throws for an unknown reason, instead of reporting a result, is broken.
     boolean broke = thrown && unsure && !(seen instanceof InterruptException);
     boolean ends = broke || KafkaVerdicts.endsProducer(seen);
-    ProducerClient instance = lane.instance();
-    boolean last = ends && instance.retire(seen);
+    ProducerClient instance = lane.client();
+    boolean last = ends && instance.tryRetire(seen);
     if (ends && moment != Moment.HANDING_OVER) {
       // This runs on the client's own thread, which then takes no further batch from its
       // buffer.
-      instance.stop();
+      instance.closeProducerNow();
     } else if (seen instanceof BufferExhaustedException) {
-      instance.bufferFull();
-    } else if (moment == Moment.HANDING_OVER && TopicLookup.isFailure(seen)) {
+      instance.onBufferFull();
+    } else if (moment == Moment.HANDING_OVER && TopicLookup.isLookupFailure(seen)) {
       lane.lookup().start();
       if (seen instanceof TimeoutException) {
-        instance.unreachable(lane.topic());
+        instance.onTopicUnreachable(lane.topic());
       }
     }
-    boolean overtaken = failed(sent, failure) && moment != Moment.HANDING_OVER;
-    if (overtaken && !ends && instance.retire(seen)) {
+    boolean overtaken = reportFailure(sent, failure) && moment != Moment.HANDING_OVER;
+    if (overtaken && !ends && instance.tryRetire(seen)) {
       // The client continues with later messages, which must not be stored before this one.
-      instance.stop();
+      instance.closeProducerNow();
       last = true;
     }
     if (last) {
@@ -211,25 +212,25 @@ final class KafkaSend implements Callback {
    * Reports the failure. Returns whether later messages of the lane are in flight that must not
    * overtake this one.
    */
-  private boolean failed(Outgoing sent, TransportException failure) {
+  private boolean reportFailure(Outgoing sent, TransportException failure) {
     message = null;
     boolean[] followed = {false};
     Runnable report =
         () -> {
-          SendCallback to = end();
+          SendCallback to = markEnded();
           to.failed(failure);
           // This is checked after the callback: from then on, later messages of the key are not
           // handed over.
-          followed[0] = lane.isFollowed(this);
+          followed[0] = lane.hasSendsAfter(this);
           if (to == End.OVERDUE) {
-            lane.answeredLate(sent, null);
+            lane.onLateAnswer(sent, null);
           }
-          lane.settled(this, false);
+          lane.onSettled(this, false);
         };
     if (failure.isOfMessage() && !inRun) {
       report.run();
     } else {
-      lane.fail(failure, report);
+      lane.reportAndFailWaiting(failure, report);
     }
     return followed[0] && (inRun || failure.verdict() != Verdict.REFUSED);
   }
@@ -244,81 +245,83 @@ final class KafkaSend implements Callback {
 
     @Override
     public void confirmed(Receipt receipt) {
-      stored(receipt, false);
-      lane.instance().compressed();
+      onStored(receipt, false);
+      lane.client().onCompressedSendEnded();
     }
 
     @Override
     public void failed(TransportException failure) {
-      lane.instance().report(() -> KafkaSend.this.failed(copy, failure));
-      lane.instance().compressed();
+      lane.client().runFailureReport(() -> KafkaSend.this.reportFailure(copy, failure));
+      lane.client().onCompressedSendEnded();
     }
   }
 
   /** Ends the send as UNKNOWN while the client has its message, unless it has already ended. */
-  void giveUp(String why) {
+  void failAsUnknown(String why) {
     TransportException failure =
         new TransportException(
             Verdict.UNKNOWN,
-            tried() + " failed: " + why + ". " + KafkaVerdicts.MAY_BE_STORED + ".");
-    lane.instance().report(() -> lane.fail(failure, () -> reportOverdue(failure)));
+            describeOperation()
+                + " failed: "
+                + why
+                + ". "
+                + KafkaVerdicts.MAY_BE_STORED_ADVICE
+                + ".");
+    lane.client()
+        .runFailureReport(() -> lane.reportAndFailWaiting(failure, () -> reportOverdue(failure)));
   }
 
   private void reportOverdue(TransportException failure) {
     SendCallback to = result;
-    if (lane.becomesOverdue(this)) {
+    if (lane.tryMarkOverdue(this)) {
       to.failed(failure);
-      lane.settled(this, false);
+      lane.onSettled(this, false);
     }
   }
 
   /** Ends the send without a result of the client. Returns false if it had already ended. */
-  boolean endOverdue() {
+  boolean tryEndAsOverdue() {
     SendCallback to = result;
-    return !(to instanceof End) && RESULT.compareAndSet(this, to, End.OVERDUE);
+    return !(to instanceof End) && RESULT_UPDATER.compareAndSet(this, to, End.OVERDUE);
   }
 
   /** Ends a send that was not handed over, since an earlier attempt has stored its message. */
   void confirm(Receipt receipt) {
-    end().confirmed(receipt);
+    markEnded().confirmed(receipt);
   }
 
   /** Fails a send that was not handed over as NOT_STORED. */
   void reject(String why) {
-    reject(new TransportException(Verdict.NOT_STORED, tried() + " failed: " + why));
+    reject(new TransportException(Verdict.NOT_STORED, describeOperation() + " failed: " + why));
   }
 
   /** Ends a send that was not handed over, with the refusal of another one. */
   void refuse(Throwable seen) {
-    TransportException same = KafkaVerdicts.exception(Moment.FIRST_ANSWER, tried(), seen);
+    TransportException same =
+        KafkaVerdicts.toTransportException(Moment.FIRST_ANSWER, describeOperation(), seen);
     if (same.verdict() == Verdict.REFUSED && !same.isOfMessage()) {
       reject(same);
     } else {
-      reject(KafkaLane.EARLIER_FAILED);
+      reject(KafkaLane.EARLIER_FAILED_REASON);
     }
   }
 
   private void reject(TransportException failure) {
-    lane.instance().report(() -> end().failed(failure));
+    lane.client().runFailureReport(() -> markEnded().failed(failure));
   }
 
   /**
    * Ends the send. Returns the callback for its result, or the marker of how it had ended before.
    */
-  private SendCallback end() {
-    return RESULT.getAndSet(this, End.OVER);
+  private SendCallback markEnded() {
+    return RESULT_UPDATER.getAndSet(this, End.OVER);
   }
 
-  private String tried() {
-    return tried(messageId, lane.topic(), lane.number());
+  private String describeOperation() {
+    return describeOperation(messageId, lane.topic(), lane.number());
   }
 
-  static String tried(String messageId, String topic, int lane) {
-    return "Sending message "
-        + UserText.escaped(messageId)
-        + " to topic "
-        + topic
-        + " lane "
-        + lane;
+  static String describeOperation(String messageId, String topic, int lane) {
+    return "Sending message " + UserText.escape(messageId) + " to topic " + topic + " lane " + lane;
   }
 }

@@ -45,77 +45,79 @@ import org.slf4j.LoggerFactory;
  * nothing: it would do so on a slow link too, and would then store later messages first. So it
  * keeps the messages of a partition that is offline, and other partitions are not affected. It is
  * replaced to drop them only if no broker answers, if its batches are too large, if a relay
- * withdraws them, or after {@link #MOST_STALLED_TIMEOUTS}. Thread-safe.
+ * withdraws them, or after {@link #MAX_STALLED_TIMEOUTS}. Thread-safe.
  */
 public final class KafkaSender implements AutoCloseable, ProducerClient.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
 
   /** The shortest time between two producers that stored nothing, to limit their cost. */
-  private static final long REOPEN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MIN_REOPEN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** How long after its deadline a send may end. */
-  private static final Duration MOST_LATE = Duration.ofMillis(100);
+  private static final Duration MAX_DEADLINE_DELAY = Duration.ofMillis(100);
 
-  private static final long AWAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long AWAIT_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /** How long a withdrawal waits for the confirms of other relays that share the producer. */
-  private static final long WITHDRAWAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  private static final long WITHDRAWAL_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
    * The client's buffer is not full while this fraction is free. Lanes without answers leave that
    * fraction to other lanes.
    */
-  private static final double RESERVE = 0.25;
+  private static final double BUFFER_RESERVE_FRACTION = 0.25;
 
   /** For how many confirm timeouts the client may keep messages whose sends have ended. */
-  static final int MOST_STALLED_TIMEOUTS = 10;
+  static final int MAX_STALLED_TIMEOUTS = 10;
 
-  private final Supplier<Producer<byte[], byte[]>> opener;
+  private final Supplier<Producer<byte[], byte[]>> producerFactory;
   private final TransportConfig config;
-  private final BufferPressure pressure;
+  private final BufferPressure bufferPressure;
   private final ConnectionState connection;
-  private final LoginWatch watch;
+  private final LoginWatch loginWatch;
   private final Consumer<String> onUnreachableTopic;
-  private final @Nullable CompressedCopies copies;
+  private final @Nullable CompressedCopies compressedCopies;
   private final LongSupplier clock;
-  private final String noAnswer;
-  private final Object checking = new Object();
+  private final String noAnswerReason;
+  private final Object deadlineCheckLock = new Object();
   private final OncePerMinute warnings = new OncePerMinute();
-  private final ScheduledExecutorService checks =
-      Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-kafka-deadlines"));
-  private volatile @Nullable ProducerClient instance;
+  private final ScheduledExecutorService deadlineTimer =
+      Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-deadlines"));
+  private volatile @Nullable ProducerClient activeClient;
   private volatile boolean closed;
-  private @Nullable ProducerClient retiring;
-  private @Nullable Throwable lastEnd;
-  private long reopenAt;
+  private @Nullable ProducerClient retiringClient;
+  private @Nullable Throwable lastRetirementCause;
+  private long reopenAtNanos;
 
   /**
    * Opens producers by this function.
    *
    * @param onUnreachableTopic receives a topic whose partitions the producer does not know
-   * @param copies takes copies that are too large, and is closed with this; null to refuse them
+   * @param compressedCopies takes copies that are too large, and is closed with this; null to
+   *     refuse them
    * @param clock as {@link System#nanoTime}
    */
   public KafkaSender(
-      Supplier<Producer<byte[], byte[]>> opener,
+      Supplier<Producer<byte[], byte[]>> producerFactory,
       TransportConfig config,
-      LoginWatch watch,
+      LoginWatch loginWatch,
       Consumer<String> onUnreachableTopic,
-      @Nullable CompressedCopies copies,
+      @Nullable CompressedCopies compressedCopies,
       LongSupplier clock) {
-    this.copies = copies;
+    this.compressedCopies = compressedCopies;
     this.clock = clock;
-    noAnswer = "no answer within " + config.confirmTimeout();
-    this.opener = opener;
+    noAnswerReason = "no answer within " + config.confirmTimeout();
+    this.producerFactory = producerFactory;
     this.config = config;
-    this.watch = watch;
+    this.loginWatch = loginWatch;
     this.onUnreachableTopic = onUnreachableTopic;
-    pressure = new BufferPressure(config.events(), clock);
+    bufferPressure = new BufferPressure(config.events(), clock);
     connection = new ConnectionState(config.events());
-    reopenAt = System.nanoTime();
+    reopenAtNanos = System.nanoTime();
     long every =
-        Math.max(1, Math.min(MOST_LATE.toMillis(), config.confirmTimeout().toMillis() / 10));
-    var unused = Threads.repeat(checks, Duration.ofMillis(every), this::checkDeadlines);
+        Math.max(
+            1, Math.min(MAX_DEADLINE_DELAY.toMillis(), config.confirmTimeout().toMillis() / 10));
+    var unused = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::checkDeadlines);
   }
 
   public CompletableFuture<Receipt> send(Outgoing message) {
@@ -129,41 +131,44 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     KafkaLane lane;
     ProducerRecord<byte[], byte[]> record;
     try {
-      ProducerClient by = closed ? null : current();
-      if (by == null || pressure.rejects(now)) {
-        result.failed(rejection(message, by == null));
+      ProducerClient by = closed ? null : currentOrNewClient();
+      if (by == null || bufferPressure.shouldRejectSend(now)) {
+        result.failed(rejectionFailure(message, by == null));
         return;
       }
-      record = KafkaRecords.record(message);
-      lane = by.lane(message);
+      record = KafkaRecords.toProducerRecord(message);
+      lane = by.laneOf(message);
     } catch (RuntimeException e) {
-      result.failed(notTaken(message, e));
+      result.failed(preparationFailure(message, e));
       return;
     }
-    lane.take(message, record, new KafkaSend(message, lane, now, result));
+    lane.handOverOrQueue(message, record, new KafkaSend(message, lane, now, result));
   }
 
   /**
    * Converts an exception that was thrown before the hand-over. Failures of the hand-over itself
    * are handled where it happens.
    */
-  private static TransportException notTaken(Outgoing message, RuntimeException e) {
+  private static TransportException preparationFailure(Outgoing message, RuntimeException e) {
     TransportException failure =
         e instanceof TransportException known
             ? known
-            : KafkaVerdicts.exception(Moment.HANDING_OVER, tried(message), e);
+            : KafkaVerdicts.toTransportException(
+                Moment.HANDING_OVER, describeOperation(message), e);
     return failure.verdict() == Verdict.REFUSED
         ? failure
         : new TransportException(
-            Verdict.NOT_STORED, tried(message) + " failed: no producer can be opened", e);
+            Verdict.NOT_STORED,
+            describeOperation(message) + " failed: no producer can be opened",
+            e);
   }
 
-  private static String tried(Outgoing message) {
-    return KafkaSend.tried(message.messageId(), message.topic(), message.lane());
+  private static String describeOperation(Outgoing message) {
+    return KafkaSend.describeOperation(message.messageId(), message.topic(), message.lane());
   }
 
-  private synchronized TransportException rejection(Outgoing message, boolean noProducer) {
-    String tried = tried(message) + " failed: ";
+  private synchronized TransportException rejectionFailure(Outgoing message, boolean noProducer) {
+    String tried = describeOperation(message) + " failed: ";
     if (closed) {
       return new TransportException(
           Verdict.REFUSED, tried + "the transport is closed. Open another.");
@@ -172,24 +177,25 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
       return new TransportException(
           Verdict.NOT_STORED, tried + "the client's buffer is full (buffer.memory). Retry.");
     }
-    Throwable end = lastEnd;
-    if (end != null && KafkaVerdicts.isLasting(end)) {
-      return KafkaVerdicts.exception(Moment.FIRST_ANSWER, tried(message), end);
+    Throwable end = lastRetirementCause;
+    if (end != null && KafkaVerdicts.isPermanentRefusal(end)) {
+      return KafkaVerdicts.toTransportException(
+          Moment.FIRST_ANSWER, describeOperation(message), end);
     }
     return new TransportException(
         Verdict.NOT_STORED, tried + "the next producer is not open yet. Retry.", end);
   }
 
   /** Loads the partitions of a topic, so that the first send does not wait for them. */
-  public void warm(String topic) {
+  public void preloadPartitions(String topic) {
     long end = System.nanoTime() + config.connectTimeout().toNanos();
     boolean unknown = true;
     while (unknown && !Thread.currentThread().isInterrupted()) {
       try {
-        ProducerClient current = current();
+        ProducerClient current = currentOrNewClient();
         unknown = current != null && current.producer().partitionsFor(topic).isEmpty();
         if (current != null && !unknown) {
-          current.found(topic);
+          current.onTopicFound(topic);
         }
       } catch (TimeoutException e) {
         LOG.debug("The producer does not know the partitions of {} yet", topic, e);
@@ -203,7 +209,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   /** The broker that leads a partition while all is well, if the open producer knows it. */
   OptionalInt preferredLeader(String topic, int lane) {
-    ProducerClient current = instance;
+    ProducerClient current = activeClient;
     try {
       return current == null
           ? OptionalInt.empty()
@@ -217,38 +223,41 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     }
   }
 
-  private @Nullable ProducerClient current() {
-    ProducerClient current = instance;
-    return current == null && !closed ? reopened() : current;
+  private @Nullable ProducerClient currentOrNewClient() {
+    ProducerClient current = activeClient;
+    return current == null && !closed ? openClientIfDue() : current;
   }
 
-  private synchronized @Nullable ProducerClient reopened() {
+  private synchronized @Nullable ProducerClient openClientIfDue() {
     long now = System.nanoTime();
-    if (instance == null && !closed && retiring == null && now - reopenAt >= 0) {
-      reopenAt = now + REOPEN_NANOS;
-      double reserve = opener instanceof LargeBatches ? LargeBatches.RESERVE : RESERVE;
-      ProducerClient opened = new ProducerClient(opener.get(), reserve, this, clock);
-      if (lastEnd != null) {
-        opened.trouble();
+    if (activeClient == null && !closed && retiringClient == null && now - reopenAtNanos >= 0) {
+      reopenAtNanos = now + MIN_REOPEN_INTERVAL_NANOS;
+      double reserve =
+          producerFactory instanceof LargeBatches
+              ? LargeBatches.BUFFER_RESERVE_FRACTION
+              : BUFFER_RESERVE_FRACTION;
+      ProducerClient opened = new ProducerClient(producerFactory.get(), reserve, this, clock);
+      if (lastRetirementCause != null) {
+        opened.watchForRecovery();
         LOG.info("Opened a new Kafka producer for {} in place of the last one", config.address());
       }
-      instance = opened;
+      activeClient = opened;
     }
-    return instance;
+    return activeClient;
   }
 
   @Override
-  public synchronized boolean retire(ProducerClient broken, Throwable why) {
-    if (instance != broken || closed) {
+  public synchronized boolean tryRetire(ProducerClient broken, Throwable why) {
+    if (activeClient != broken || closed) {
       return false;
     }
-    instance = null;
-    retiring = broken;
-    lastEnd = why;
-    if (KafkaVerdicts.isLasting(why)) {
-      reopenAt = System.nanoTime() + REOPEN_NANOS;
-    } else if (broken.isUseful()) {
-      reopenAt = System.nanoTime();
+    activeClient = null;
+    retiringClient = broken;
+    lastRetirementCause = why;
+    if (KafkaVerdicts.isPermanentRefusal(why)) {
+      reopenAtNanos = System.nanoTime() + MIN_REOPEN_INTERVAL_NANOS;
+    } else if (broken.hasStoredMessage()) {
+      reopenAtNanos = System.nanoTime();
     }
     if (warnings.allows(why.getClass().getName())) {
       LOG.warn(
@@ -257,7 +266,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
           config.address(),
           why.toString());
     }
-    connection.lost(why.getClass().getSimpleName());
+    connection.markLost(why.getClass().getSimpleName());
     return true;
   }
 
@@ -267,91 +276,91 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    */
   @Override
   public void disposeLater(ProducerClient broken, Throwable why) {
-    inBackground(() -> dispose(broken, why));
+    runInBackground(() -> disposeAndAwaitBroker(broken, why));
   }
 
-  private static void inBackground(Runnable disposal) {
+  private static void runInBackground(Runnable disposal) {
     Threads.runInBackground("bowline-kafka-dispose", disposal);
   }
 
-  private void dispose(ProducerClient broken, Throwable why) {
+  private void disposeAndAwaitBroker(ProducerClient broken, Throwable why) {
     try {
       broken.dispose(why);
-      if (!KafkaVerdicts.isLasting(why)) {
+      if (!KafkaVerdicts.isPermanentRefusal(why)) {
         // Until the broker answers, sends fail at once instead of waiting for a new producer.
-        watch.awaitAnswer(() -> closed);
+        loginWatch.awaitAnswer(() -> closed);
       }
     } finally {
       synchronized (this) {
-        retiring = null;
+        retiringClient = null;
       }
     }
   }
 
   @Override
-  public void bufferFull() {
-    pressure.found();
+  public void onBufferFull() {
+    bufferPressure.onBufferFull();
   }
 
   @Override
-  public void unreachable(String topic) {
+  public void onTopicUnreachable(String topic) {
     onUnreachableTopic.accept(topic);
   }
 
   @Override
   public @Nullable CompressedCopies compressedCopies() {
-    return copies;
+    return compressedCopies;
   }
 
   @Override
-  public synchronized boolean isOver(ProducerClient storing) {
-    if (instance == storing) {
-      connection.stored();
+  public synchronized boolean confirmRecovery(ProducerClient storing) {
+    if (activeClient == storing) {
+      connection.markRestored();
     }
-    if (pressure.full() && storing.metrics().hasRoom(RESERVE)) {
-      pressure.over();
+    if (bufferPressure.isFull() && storing.metrics().hasFreeBuffer(BUFFER_RESERVE_FRACTION)) {
+      bufferPressure.onRoomAvailable();
     }
-    return !pressure.full();
+    return !bufferPressure.isFull();
   }
 
   /** Ends overdue sends, and queries the broker while answers are missing. */
   void checkDeadlines() {
-    synchronized (checking) {
-      ProducerClient current = instance;
+    synchronized (deadlineCheckLock) {
+      ProducerClient current = activeClient;
       if (current != null) {
-        check(current, clock.getAsLong());
+        checkClient(current, clock.getAsLong());
       }
     }
   }
 
-  private void check(ProducerClient current, long now) {
+  private void checkClient(ProducerClient current, long now) {
     current.metrics().update(now);
-    if (pressure.full() && current.metrics().hasRoom(RESERVE)) {
-      pressure.over();
+    if (bufferPressure.isFull() && current.metrics().hasFreeBuffer(BUFFER_RESERVE_FRACTION)) {
+      bufferPressure.onRoomAvailable();
     }
     long timeout = config.confirmTimeout().toNanos();
-    long waited = current.checkDeadlines(now, timeout, noAnswer);
-    if (givesUpLargeBatches(current, now, timeout)) {
+    long waited = current.checkDeadlines(now, timeout, noAnswerReason);
+    if (tryDisableLargeBatches(current, now, timeout)) {
       LOG.warn(
           "Large batches to {} have had {}: the link is too slow for them, or the limit of a topic"
               + " was lowered. Batches have 16 KiB until the service restarts, and messages that"
               + " were in flight may be stored twice",
           config.address(),
-          noAnswer);
-      renew(current);
-    } else if (current.areBrokersAway()
-        && current.unansweredFor(now) >= timeout
+          noAnswerReason);
+      replaceStalledClient(current);
+    } else if (current.areBrokersUnreachable()
+        && current.nanosSinceLastAnswer(now) >= timeout
         && current.isStalled()) {
-      current.end(new TimeoutException(noAnswer));
-    } else if (current.stalledFor(now) / MOST_STALLED_TIMEOUTS >= timeout) {
-      renew(current);
-    } else if (Math.min(waited, current.unansweredFor(now)) >= timeout / 4
-        && ClientMetrics.showFailedLogin(current.producer().metrics())) {
+      current.retireAndDispose(new TimeoutException(noAnswerReason));
+    } else if (current.stalledNanos(now) / MAX_STALLED_TIMEOUTS >= timeout) {
+      replaceStalledClient(current);
+    } else if (Math.min(waited, current.nanosSinceLastAnswer(now)) >= timeout / 4
+        && ClientMetrics.hasFailedLogin(current.producer().metrics())) {
       // The login watch may have a newer login than this client, which would retry its own
       // silently.
-      current.end(new TimeoutException("no answer since a login failed"));
+      current.retireAndDispose(new TimeoutException("no answer since a login failed"));
     } else {
-      watch.checkIfDue(waited, now, trouble -> noticed(current, trouble, now));
+      loginWatch.checkIfDue(waited, now, trouble -> onBrokerQueryFailed(current, trouble, now));
     }
   }
 
@@ -359,82 +368,88 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    * Gives up large batches that are stuck, since the client would retry them for ever. Their sends
    * have ended as UNKNOWN by now.
    */
-  private boolean givesUpLargeBatches(ProducerClient current, long now, long timeout) {
-    return opener instanceof LargeBatches batches
+  private boolean tryDisableLargeBatches(ProducerClient current, long now, long timeout) {
+    return producerFactory instanceof LargeBatches batches
         && current.isStalled()
-        && (batches.wereSplit() || current.metrics().showTimeoutSince(now - timeout / 2))
-        && batches.giveUp();
+        && (batches.hasSplitBatches() || current.metrics().hasTimedOutSince(now - timeout / 2))
+        && batches.tryDisable();
   }
 
-  private void noticed(ProducerClient current, Throwable trouble, long askedAt) {
+  private void onBrokerQueryFailed(ProducerClient current, Throwable trouble, long askedAt) {
     if (KafkaVerdicts.endsProducer(trouble)) {
-      current.end(trouble);
-    } else if (instance == current && current.unansweredFor(askedAt) >= 0) {
+      current.retireAndDispose(trouble);
+    } else if (activeClient == current && current.nanosSinceLastAnswer(askedAt) >= 0) {
       // No send was answered since the query began. With such an answer, the query would only
       // have been slow.
-      current.brokersAway();
-      current.trouble();
-      connection.lost("no broker answers: " + trouble.getClass().getSimpleName());
+      current.markBrokersUnreachable();
+      current.watchForRecovery();
+      connection.markLost("no broker answers: " + trouble.getClass().getSimpleName());
     }
   }
 
   /** Replaces a sound producer, after the answers for the lanes that are not stalled. */
-  private void renew(ProducerClient old) {
-    Throwable why = new TimeoutException("a partition has had " + noAnswer + " for too long");
+  private void replaceStalledClient(ProducerClient old) {
+    Throwable why = new TimeoutException("a partition has had " + noAnswerReason + " for too long");
     synchronized (this) {
-      if (!detach(old)) {
+      if (!tryDetachClient(old)) {
         return;
       }
-      lastEnd = why;
+      lastRetirementCause = why;
     }
     LOG.info("Replacing the Kafka producer for {} to drop expired messages", config.address());
-    inBackground(
+    runInBackground(
         () -> {
           awaitWhile(old::isBusy, System.nanoTime() + config.confirmTimeout().toNanos());
-          dispose(old, why);
+          disposeAndAwaitBroker(old, why);
         });
   }
 
   /** Closes the producer if it may hold withdrawn messages. The next send opens another one. */
   void dropWithdrawnSends() {
-    ProducerClient old = instance;
-    if (old != null && (old.holds(KafkaSend::isWithdrawn) || old.isStalled()) && detach(old)) {
+    ProducerClient old = activeClient;
+    if (old != null
+        && (old.hasSendMatching(KafkaSend::isWithdrawn) || old.isStalled())
+        && tryDetachClient(old)) {
       LOG.info("Closing a Kafka producer for {} to drop a relay's messages", config.address());
-      inBackground(
+      runInBackground(
           () -> {
             awaitWhile(
-                () -> old.holds(send -> !send.isWithdrawn()), System.nanoTime() + WITHDRAWAL_NANOS);
-            dispose(old, new CancellationException("a relay has withdrawn its messages"));
+                () -> old.hasSendMatching(send -> !send.isWithdrawn()),
+                System.nanoTime() + WITHDRAWAL_TIMEOUT_NANOS);
+            disposeAndAwaitBroker(
+                old, new CancellationException("a relay has withdrawn its messages"));
             restoreConnection();
           });
     } else if (connection.isLost()) {
-      inBackground(
+      runInBackground(
           () -> {
-            watch.awaitAnswer(() -> closed);
+            loginWatch.awaitAnswer(() -> closed);
             restoreConnection();
           });
     }
   }
 
-  private synchronized boolean detach(ProducerClient old) {
-    if (instance != old || closed) {
+  private synchronized boolean tryDetachClient(ProducerClient old) {
+    if (activeClient != old || closed) {
       return false;
     }
-    instance = null;
-    retiring = old;
+    activeClient = null;
+    retiringClient = old;
     return true;
   }
 
   /** After a withdrawal, no retry follows whose confirm would show that the broker is back. */
   private synchronized void restoreConnection() {
-    if (!closed && (lastEnd == null || !KafkaVerdicts.isLasting(lastEnd))) {
-      connection.stored();
+    if (!closed
+        && (lastRetirementCause == null
+            || !KafkaVerdicts.isPermanentRefusal(lastRetirementCause))) {
+      connection.markRestored();
     }
   }
 
-  private static void awaitWhile(BooleanSupplier condition, long end) {
-    while (condition.getAsBoolean() && System.nanoTime() - end < 0) {
-      LockSupport.parkNanos(AWAIT_NANOS);
+  private static void awaitWhile(BooleanSupplier condition, long deadlineNanos) {
+    while (condition.getAsBoolean() && System.nanoTime() - deadlineNanos < 0) {
+      LockSupport.parkNanos(AWAIT_POLL_INTERVAL_NANOS);
     }
   }
 
@@ -462,34 +477,35 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
         return;
       }
       closed = true;
-      last = instance;
+      last = activeClient;
     }
     // An interrupted close would leave the producer's thread running.
     try {
       if (last != null) {
-        Uninterrupted.once(
-            () -> closeInOrder(last, System.nanoTime() + atMost.toNanos()),
+        Uninterrupted.runOnce(
+            () -> closeGracefully(last, System.nanoTime() + atMost.toNanos()),
             e -> LOG.warn("The Kafka producer failed to close: {}", e.toString()));
       }
     } finally {
-      checks.shutdownNow();
-      if (copies != null) {
-        copies.close();
+      deadlineTimer.shutdownNow();
+      if (compressedCopies != null) {
+        compressedCopies.close();
       }
-      pressure.over();
+      bufferPressure.onRoomAvailable();
     }
   }
 
-  private static void closeInOrder(ProducerClient last, long end) {
+  private static void closeGracefully(ProducerClient last, long deadlineNanos) {
     // The wait happens here, since the client's own close would also wait for the messages of a
     // stalled lane.
-    awaitWhile(() -> last.holdsSomeBack() || (last.isStalled() && last.isBusy()), end);
+    awaitWhile(
+        () -> last.hasWaitingMessages() || (last.isStalled() && last.isBusy()), deadlineNanos);
     try {
       last.closeLanes();
-      long left = last.isStalled() ? 0 : Math.max(0, end - System.nanoTime());
+      long left = last.isStalled() ? 0 : Math.max(0, deadlineNanos - System.nanoTime());
       last.producer().close(Duration.ofNanos(left));
     } finally {
-      last.abandon("the transport was closed before the answer came");
+      last.abandonSends("the transport was closed before the answer came");
     }
   }
 }

@@ -15,9 +15,9 @@ import java.util.stream.Stream;
  * Thread-safe.
  */
 public final class KafkaSenders implements AutoCloseable {
-  private final SenderPair application;
-  private final SenderPair relays;
-  private final RunSenders runs;
+  private final SenderPair applicationSenders;
+  private final SenderPair relaySenders;
+  private final RunSenders runSenders;
 
   /**
    * Creates the sender pairs of the application and of the relays, which report to the same events.
@@ -25,19 +25,19 @@ public final class KafkaSenders implements AutoCloseable {
   public KafkaSenders(
       Function<BrokerEvents, SenderPair> application,
       Function<BrokerEvents, SenderPair> relays,
-      RunSenders runs,
+      RunSenders runSenders,
       BrokerEvents events) {
-    this.runs = runs;
+    this.runSenders = runSenders;
     BrokerEvents merged = new MergedEvents(events);
-    this.application = application.apply(merged);
-    this.relays = relays.apply(merged);
+    this.applicationSenders = application.apply(merged);
+    this.relaySenders = relays.apply(merged);
   }
 
   /** Loads the partitions of a topic before the first send, and again after it has changed. */
-  public void warm(String topic, int lanes) {
-    application.warm(topic, lanes);
-    if (relays.knows(topic)) {
-      relays.warm(topic, lanes);
+  public void preloadPartitions(String topic, int lanes) {
+    applicationSenders.preloadPartitions(topic, lanes);
+    if (relaySenders.hasTopic(topic)) {
+      relaySenders.preloadPartitions(topic, lanes);
     }
   }
 
@@ -45,41 +45,42 @@ public final class KafkaSenders implements AutoCloseable {
    * Loads the partitions of a topic before a relay's first send, even if another relay has begun
    * to.
    */
-  public void warmForRelays(String topic, int lanes) {
-    relays.warm(topic, lanes);
+  public void preloadForRelays(String topic, int lanes) {
+    relaySenders.preloadPartitions(topic, lanes);
   }
 
   /** The application's sender for a message's lane. */
-  public KafkaSender of(Outgoing message) {
-    return application.of(message.topic(), message.lane());
+  public KafkaSender senderFor(Outgoing message) {
+    return applicationSenders.senderFor(message.topic(), message.lane());
   }
 
   public void handOver(Outgoing message, SendCallback result) {
     if (result.isInRun()) {
-      runs.handOver(message, result);
+      runSenders.handOver(message, result);
     } else {
-      SenderPair pair = result.isWithdrawable() ? relays : application;
-      pair.of(message.topic(), message.lane()).handOver(message, result);
+      SenderPair pair = result.isWithdrawable() ? relaySenders : applicationSenders;
+      pair.senderFor(message.topic(), message.lane()).handOver(message, result);
     }
   }
 
   /** Chooses the sender for the runs of a lane, and opens its producer. */
   public void prepareRuns(String topic, int lane) {
-    KafkaSender informed = (relays.knows(topic) ? relays : application).of(topic, lane);
-    runs.prepare(
+    KafkaSender informed =
+        (relaySenders.hasTopic(topic) ? relaySenders : applicationSenders).senderFor(topic, lane);
+    runSenders.prepareLane(
         topic, lane, informed.preferredLeader(topic, lane).orElse(RunSenders.UNKNOWN_BROKER));
   }
 
   public void dropWithdrawnSends() {
-    relays.senders().forEach(KafkaSender::dropWithdrawnSends);
-    runs.senders().forEach(KafkaSender::dropWithdrawnSends);
+    relaySenders.senders().forEach(KafkaSender::dropWithdrawnSends);
+    runSenders.senders().forEach(KafkaSender::dropWithdrawnSends);
   }
 
   /** Waits for the sends in flight of all senders, together at most the confirm timeout. */
   @Override
   public void close() {
     long start = System.nanoTime();
-    Stream.of(application.senders(), relays.senders(), runs.end())
+    Stream.of(applicationSenders.senders(), relaySenders.senders(), runSenders.beginClosing())
         .flatMap(List::stream)
         .forEach(sender -> sender.closeAfter(Duration.ofNanos(System.nanoTime() - start)));
   }
@@ -88,7 +89,7 @@ public final class KafkaSenders implements AutoCloseable {
   private static final class MergedEvents implements BrokerEvents {
     private final BrokerEvents events;
     private final ConnectionState state;
-    private int blocked;
+    private int blockedSenders;
 
     MergedEvents(BrokerEvents events) {
       this.events = events;
@@ -97,23 +98,23 @@ public final class KafkaSenders implements AutoCloseable {
 
     @Override
     public void lost(String connection, String why) {
-      state.lost(why);
+      state.markLost(why);
     }
 
     @Override
     public void restored(String connection) {
-      state.stored();
+      state.markRestored();
     }
 
     @Override
     public synchronized void blocked(String cause, String why) {
-      blocked++;
+      blockedSenders++;
       events.blocked(cause, why);
     }
 
     @Override
     public synchronized void unblocked(String cause) {
-      if (--blocked == 0) {
+      if (--blockedSenders == 0) {
         events.unblocked(cause);
       }
     }

@@ -13,50 +13,50 @@ import org.jspecify.annotations.Nullable;
  * topic or for the link.
  *
  * <p>A batch takes its full size of the client's buffer, however little it holds. So a sender has
- * at most {@link #MOST_LANES} lanes, of all topics together, and its buffer has a reserve for what
+ * at most {@link #MAX_LANES} lanes, of all topics together, and its buffer has a reserve for what
  * these can take while they get no answers: six batches of 128 KiB each, or two of 384 KiB with one
  * request in flight. Thread-safe.
  */
 final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
-  static final int MOST_LANES = 32;
+  static final int MAX_LANES = 32;
 
   /** The part of the buffer in which a lane may only begin a batch if it has none. */
-  static final double RESERVE = 0.5;
+  static final double BUFFER_RESERVE_FRACTION = 0.5;
 
   private static final long BUFFER_BYTES = 48L << 20;
 
-  private final int bytes;
+  private final int batchBytes;
   private final Supplier<Map<String, Object>> settings;
-  private final Function<Map<String, Object>, Producer<byte[], byte[]>> clients;
+  private final Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory;
 
   /**
    * Counts the batches that were too large for their topic, in the last producer that used large
    * batches.
    */
-  private @Nullable Metric splits;
+  private @Nullable Metric splitCountMetric;
 
-  private boolean givenUp;
+  private boolean disabled;
 
   LargeBatches(
-      int bytes,
+      int batchBytes,
       Supplier<Map<String, Object>> settings,
-      Function<Map<String, Object>, Producer<byte[], byte[]>> clients) {
-    this.bytes = bytes;
+      Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory) {
+    this.batchBytes = batchBytes;
     this.settings = settings;
-    this.clients = clients;
+    this.producerFactory = producerFactory;
   }
 
   @Override
   public synchronized Producer<byte[], byte[]> get() {
     Map<String, Object> chosen = settings.get();
     chosen.put("buffer.memory", BUFFER_BYTES);
-    givenUp |= wereSplit();
-    if (givenUp) {
-      return clients.apply(chosen);
+    disabled |= hasSplitBatches();
+    if (disabled) {
+      return producerFactory.apply(chosen);
     }
-    chosen.put("batch.size", bytes);
-    Producer<byte[], byte[]> producer = clients.apply(chosen);
-    splits =
+    chosen.put("batch.size", batchBytes);
+    Producer<byte[], byte[]> producer = producerFactory.apply(chosen);
+    splitCountMetric =
         producer.metrics().values().stream()
             .filter(metric -> metric.metricName().name().equals("batch-split-total"))
             .findAny()
@@ -64,17 +64,19 @@ final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
     return producer;
   }
 
-  synchronized boolean wereSplit() {
-    return splits != null && splits.metricValue() instanceof Double count && count > 0;
+  synchronized boolean hasSplitBatches() {
+    return splitCountMetric != null
+        && splitCountMetric.metricValue() instanceof Double count
+        && count > 0;
   }
 
   /**
    * Makes later producers use the client's default batch size. Returns false if large batches were
    * already disabled.
    */
-  synchronized boolean giveUp() {
-    boolean first = !givenUp;
-    givenUp = true;
+  synchronized boolean tryDisable() {
+    boolean first = !disabled;
+    disabled = true;
     return first;
   }
 }

@@ -17,21 +17,21 @@ import org.jspecify.annotations.Nullable;
 final class LateReceipts {
   private record Stored(Outgoing message, Receipt receipt) {}
 
-  private final Map<String, Stored> byId = new HashMap<>();
-  private long lastAdded;
+  private final Map<String, Stored> receiptsByMessageId = new HashMap<>();
+  private long lastAddedNanos;
 
   void add(Outgoing message, Receipt receipt, long now) {
-    byId.put(message.messageId(), new Stored(message, receipt));
-    lastAdded = now;
+    receiptsByMessageId.put(message.messageId(), new Stored(message, receipt));
+    lastAddedNanos = now;
   }
 
   /** Removes and returns the receipt of this very message: others may have the same id. */
   @Nullable Receipt take(Outgoing retry) {
-    Stored stored = byId.get(retry.messageId());
+    Stored stored = receiptsByMessageId.get(retry.messageId());
     if (stored == null || !areSame(stored.message, retry)) {
       return null;
     }
-    byId.remove(retry.messageId());
+    receiptsByMessageId.remove(retry.messageId());
     return stored.receipt;
   }
 
@@ -43,13 +43,13 @@ final class LateReceipts {
   }
 
   /** Forgets all receipts if the last one arrived before this time. */
-  void expire(long moment) {
-    if (!byId.isEmpty() && lastAdded - moment <= 0) {
-      byId.clear();
+  void clearIfOlderThan(long cutoffNanos) {
+    if (!receiptsByMessageId.isEmpty() && lastAddedNanos - cutoffNanos <= 0) {
+      receiptsByMessageId.clear();
     }
   }
 
   boolean isEmpty() {
-    return byId.isEmpty();
+    return receiptsByMessageId.isEmpty();
   }
 }

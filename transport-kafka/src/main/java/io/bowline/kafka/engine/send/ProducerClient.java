@@ -31,38 +31,38 @@ final class ProducerClient {
   private static final Logger LOG = LoggerFactory.getLogger(ProducerClient.class);
 
   /** The most lanes of a topic; a higher number is assumed to be an error. */
-  private static final int MOST_LANES = 1 << 17;
+  private static final int MAX_LANES = 1 << 17;
 
   /** How often the closing checks whether other threads still report failures. */
-  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long DISPOSE_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   /** How many bytes may wait in all lanes, before those with the most reject further messages. */
-  static final long MOST_WAITING_BYTES = 32L << 20;
+  static final long MAX_WAITING_BYTES = 32L << 20;
 
   private final Producer<byte[], byte[]> producer;
 
   /** The part of the client's buffer that is left to lanes that have nothing in it. */
-  private final double reserve;
+  private final double bufferReserveFraction;
 
   private final Listener listener;
   private final ClientMetrics metrics;
-  private final Map<String, KafkaLane[]> lanes = new ConcurrentHashMap<>();
+  private final Map<String, KafkaLane[]> lanesByTopic = new ConcurrentHashMap<>();
   private final LongSupplier clock;
-  private final long openedAt;
-  private final ExecutorService later = thread("bowline-kafka-lanes");
-  private final ExecutorService lookups = thread("bowline-kafka-lookups");
+  private final long openedAtNanos;
+  private final ExecutorService handOverExecutor = newOnDemandExecutor("bowline-kafka-lanes");
+  private final ExecutorService lookupExecutor = newOnDemandExecutor("bowline-kafka-lookups");
   private final AtomicLong waitingBytes = new AtomicLong();
-  private final AtomicInteger compressing = new AtomicInteger();
-  private final AtomicInteger reporting = new AtomicInteger();
-  private volatile boolean troubled;
-  private volatile boolean useful;
+  private final AtomicInteger compressionsInFlight = new AtomicInteger();
+  private final AtomicInteger failuresBeingReported = new AtomicInteger();
+  private volatile boolean awaitingRecovery;
+  private volatile boolean hasStoredMessage;
 
   // The next two fields are written by the periodic check of deadlines.
-  private volatile long answeredAt;
-  private long unstalledAt;
+  private volatile long lastAnswerNanos;
+  private long lastUnstalledNanos;
 
   /** Whether a query has reached no broker since the last answer. */
-  private volatile boolean brokersAway;
+  private volatile boolean brokersUnreachable;
 
   /** The events that a producer client reports to the sender that owns it. */
   interface Listener {
@@ -70,7 +70,7 @@ final class ProducerClient {
      * The producer accepts no more messages; returns true for the first call. It is closed after
      * this.
      */
-    boolean retire(ProducerClient instance, Throwable why);
+    boolean tryRetire(ProducerClient instance, Throwable why);
 
     /**
      * Closes a retired producer in the background. Once all its sends have a result, the next
@@ -78,43 +78,46 @@ final class ProducerClient {
      */
     void disposeLater(ProducerClient instance, Throwable why);
 
-    void bufferFull();
+    void onBufferFull();
 
-    void unreachable(String topic);
+    void onTopicUnreachable(String topic);
 
     /** Where copies go that are too large; null if this producer is the one that compresses. */
     @Nullable CompressedCopies compressedCopies();
 
     /**
-     * A message was stored after {@link ProducerClient#trouble}; returns true if there is no
-     * trouble left.
+     * A message was stored after {@link ProducerClient#watchForRecovery}; returns true if there is
+     * no trouble left.
      */
-    boolean isOver(ProducerClient instance);
+    boolean confirmRecovery(ProducerClient instance);
   }
 
   ProducerClient(
-      Producer<byte[], byte[]> producer, double reserve, Listener listener, LongSupplier clock) {
-    this.reserve = reserve;
+      Producer<byte[], byte[]> producer,
+      double bufferReserveFraction,
+      Listener listener,
+      LongSupplier clock) {
+    this.bufferReserveFraction = bufferReserveFraction;
     this.producer = producer;
     this.listener = listener;
     this.clock = clock;
-    openedAt = clock.getAsLong();
-    answeredAt = openedAt;
-    unstalledAt = openedAt;
-    metrics = new ClientMetrics(producer, openedAt);
+    openedAtNanos = clock.getAsLong();
+    lastAnswerNanos = openedAtNanos;
+    lastUnstalledNanos = openedAtNanos;
+    metrics = new ClientMetrics(producer, openedAtNanos);
   }
 
   /** Creates an executor with one thread, which exists only while it is needed. */
-  static ExecutorService thread(String name) {
-    return Threads.pool(name, 1, Duration.ofMinutes(1));
+  static ExecutorService newOnDemandExecutor(String name) {
+    return Threads.newPool(name, 1, Duration.ofMinutes(1));
   }
 
-  long now() {
+  long nowNanos() {
     return clock.getAsLong();
   }
 
-  long openedAt() {
-    return openedAt;
+  long openedAtNanos() {
+    return openedAtNanos;
   }
 
   Producer<byte[], byte[]> producer() {
@@ -127,7 +130,7 @@ final class ProducerClient {
 
   /** Whether the client's buffer has room besides its reserve. */
   boolean hasRoom() {
-    return metrics.hasRoom(reserve);
+    return metrics.hasFreeBuffer(bufferReserveFraction);
   }
 
   /**
@@ -135,32 +138,33 @@ final class ProducerClient {
    *
    * @throws IllegalArgumentException if no topic has such a lane
    */
-  KafkaLane lane(Outgoing message) {
-    KafkaLane[] known = lanes.get(message.topic());
+  KafkaLane laneOf(Outgoing message) {
+    KafkaLane[] known = lanesByTopic.get(message.topic());
     int lane = message.lane();
     return known != null && lane >= 0 && lane < known.length
         ? known[lane]
-        : more(message.topic(), lane);
+        : createLanesUpTo(message.topic(), lane);
   }
 
-  private KafkaLane more(String topic, int lane) {
-    if (lane < 0 || lane >= MOST_LANES) {
+  private KafkaLane createLanesUpTo(String topic, int lane) {
+    if (lane < 0 || lane >= MAX_LANES) {
       throw new IllegalArgumentException("Invalid partition: " + lane);
     }
     KafkaLane[] grown =
-        lanes.compute(
+        lanesByTopic.compute(
             topic,
             (name, known) -> {
               int from = known == null ? 0 : known.length;
               if (known != null && lane < from) {
                 return known;
               }
-              int size = Math.max(lane + 1, Math.min(2 * from, MOST_LANES));
+              int size = Math.max(lane + 1, Math.min(2 * from, MAX_LANES));
               KafkaLane[] all = known == null ? new KafkaLane[size] : Arrays.copyOf(known, size);
               TopicLimits limits = known == null ? new TopicLimits() : known[0].limits();
               TopicLookup lookup =
                   known == null
-                      ? new TopicLookup(this, name, task -> run(lookups, task))
+                      ? new TopicLookup(
+                          this, name, task -> executeUnlessClosed(lookupExecutor, task))
                       : known[0].lookup();
               for (int i = from; i < size; i++) {
                 all[i] = new KafkaLane(this, name, i, limits, lookup);
@@ -171,11 +175,11 @@ final class ProducerClient {
   }
 
   /** Runs a task on a thread that may wait for room in the client's buffer; one at a time. */
-  void later(Runnable task) {
-    run(later, task);
+  void runOnHandOverThread(Runnable task) {
+    executeUnlessClosed(handOverExecutor, task);
   }
 
-  private static void run(ExecutorService thread, Runnable task) {
+  private static void executeUnlessClosed(ExecutorService thread, Runnable task) {
     try {
       thread.execute(task);
     } catch (RejectedExecutionException closed) {
@@ -184,56 +188,59 @@ final class ProducerClient {
   }
 
   /** Runs what ends a send and reports its failure; {@link #dispose} waits for it. */
-  void report(Runnable failure) {
-    reporting.incrementAndGet();
+  void runFailureReport(Runnable failure) {
+    failuresBeingReported.incrementAndGet();
     try {
       failure.run();
     } finally {
-      reporting.decrementAndGet();
+      failuresBeingReported.decrementAndGet();
     }
   }
 
   /** The client knows the partitions of a topic. */
-  void found(String topic) {
-    KafkaLane[] known = lanes.get(topic);
+  void onTopicFound(String topic) {
+    KafkaLane[] known = lanesByTopic.get(topic);
     if (known != null) {
-      known[0].lookup().found();
+      known[0].lookup().clearFailure();
     }
   }
 
-  void countWaiting(long bytes) {
+  void addWaitingBytes(long bytes) {
     waitingBytes.addAndGet(bytes);
   }
 
   boolean hasTooManyWaiting() {
-    return waitingBytes.get() > MOST_WAITING_BYTES;
+    return waitingBytes.get() > MAX_WAITING_BYTES;
   }
 
-  /** Sends a copy compressed, if that is possible; {@link #compressed} follows its result. */
-  boolean compress(Outgoing copy, SendCallback result) {
+  /**
+   * Sends a copy compressed, if that is possible; {@link #onCompressedSendEnded} follows its
+   * result.
+   */
+  boolean trySendCompressed(Outgoing copy, SendCallback result) {
     CompressedCopies copies = listener.compressedCopies();
     if (copies == null) {
       return false;
     }
-    compressing.incrementAndGet();
+    compressionsInFlight.incrementAndGet();
     copies.send(copy, result);
     return true;
   }
 
-  void compressed() {
-    compressing.decrementAndGet();
+  void onCompressedSendEnded() {
+    compressionsInFlight.decrementAndGet();
   }
 
-  boolean isUseful() {
-    return useful;
+  boolean hasStoredMessage() {
+    return hasStoredMessage;
   }
 
-  void stored() {
-    if (!useful) {
-      useful = true;
+  void onMessageStored() {
+    if (!hasStoredMessage) {
+      hasStoredMessage = true;
     }
-    if (troubled && listener.isOver(this)) {
-      troubled = false;
+    if (awaitingRecovery && listener.confirmRecovery(this)) {
+      awaitingRecovery = false;
     }
   }
 
@@ -241,12 +248,12 @@ final class ProducerClient {
    * Reports each stored message to the listener from now on, until the listener confirms the
    * recovery.
    */
-  void trouble() {
-    troubled = true;
+  void watchForRecovery() {
+    awaitingRecovery = true;
   }
 
-  boolean retire(Throwable why) {
-    return listener.retire(this, why);
+  boolean tryRetire(Throwable why) {
+    return listener.tryRetire(this, why);
   }
 
   void disposeLater(Throwable why) {
@@ -256,56 +263,56 @@ final class ProducerClient {
   /**
    * Closes the producer in the background. May be called from any thread except the client's own.
    */
-  void end(Throwable why) {
-    if (retire(why)) {
+  void retireAndDispose(Throwable why) {
+    if (tryRetire(why)) {
       disposeLater(why);
     }
   }
 
-  void bufferFull() {
-    troubled = true;
-    listener.bufferFull();
+  void onBufferFull() {
+    awaitingRecovery = true;
+    listener.onBufferFull();
   }
 
-  void unreachable(String topic) {
-    listener.unreachable(topic);
+  void onTopicUnreachable(String topic) {
+    listener.onTopicUnreachable(topic);
   }
 
   /** Whether there are messages that the client does not have yet. */
-  boolean holdsSomeBack() {
-    return compressing.get() > 0 || lanes().anyMatch(KafkaLane::holdsSomeBack);
+  boolean hasWaitingMessages() {
+    return compressionsInFlight.get() > 0 || allLanes().anyMatch(KafkaLane::hasWaitingMessages);
   }
 
   /** Whether the client has messages whose sends have ended. */
   boolean isStalled() {
-    return lanes().anyMatch(KafkaLane::isStalled);
+    return allLanes().anyMatch(KafkaLane::isStalled);
   }
 
   /** Whether a lane that is not stalled has sends in flight. */
   boolean isBusy() {
-    return lanes().anyMatch(KafkaLane::isBusy);
+    return allLanes().anyMatch(KafkaLane::isBusy);
   }
 
   /** Whether a send that waits or is in flight meets a condition. */
-  boolean holds(Predicate<KafkaSend> condition) {
-    return lanes().anyMatch(lane -> lane.holds(condition));
+  boolean hasSendMatching(Predicate<KafkaSend> condition) {
+    return allLanes().anyMatch(lane -> lane.hasSendMatching(condition));
   }
 
-  private Stream<KafkaLane> lanes() {
-    return lanes.values().stream().flatMap(Arrays::stream);
+  private Stream<KafkaLane> allLanes() {
+    return lanesByTopic.values().stream().flatMap(Arrays::stream);
   }
 
   /** Accepts no more messages. Those that were not handed over fail as such. */
   void closeLanes() {
-    lanes().forEach(KafkaLane::close);
-    later.shutdown();
-    lookups.shutdown();
+    allLanes().forEach(KafkaLane::close);
+    handOverExecutor.shutdown();
+    lookupExecutor.shutdown();
   }
 
   /** Ends the overdue sends of all lanes; returns the longest wait for progress. */
-  long checkDeadlines(long now, long timeout, String noAnswer) {
+  long checkDeadlines(long now, long timeoutNanos, String noAnswer) {
     Long ahead = null;
-    for (KafkaLane[] ofTopic : lanes.values()) {
+    for (KafkaLane[] ofTopic : lanesByTopic.values()) {
       for (KafkaLane lane : ofTopic) {
         Long answered = lane.noteAnswers(now);
         if (answered != null && (ahead == null || answered - ahead < 0)) {
@@ -314,38 +321,38 @@ final class ProducerClient {
       }
     }
     if (ahead != null) {
-      answeredAt = now;
-      brokersAway = false;
+      lastAnswerNanos = now;
+      brokersUnreachable = false;
     }
     if (!isStalled()) {
-      unstalledAt = now;
+      lastUnstalledNanos = now;
     }
     long longest = -1;
-    for (KafkaLane[] ofTopic : lanes.values()) {
+    for (KafkaLane[] ofTopic : lanesByTopic.values()) {
       for (KafkaLane lane : ofTopic) {
-        longest = Math.max(longest, lane.checkDeadlines(now, ahead, timeout, noAnswer));
+        longest = Math.max(longest, lane.checkDeadlines(now, ahead, timeoutNanos, noAnswer));
       }
     }
     return longest;
   }
 
   /** How long no lane has had an answer, in nanoseconds. */
-  long unansweredFor(long now) {
-    return now - answeredAt;
+  long nanosSinceLastAnswer(long now) {
+    return now - lastAnswerNanos;
   }
 
   /** How long some lane has been stalled, in nanoseconds. */
-  long stalledFor(long now) {
-    return now - unstalledAt;
+  long stalledNanos(long now) {
+    return now - lastUnstalledNanos;
   }
 
   /** Records that a query has reached no broker. */
-  void brokersAway() {
-    brokersAway = true;
+  void markBrokersUnreachable() {
+    brokersUnreachable = true;
   }
 
-  boolean areBrokersAway() {
-    return brokersAway;
+  boolean areBrokersUnreachable() {
+    return brokersUnreachable;
   }
 
   /**
@@ -354,7 +361,7 @@ final class ProducerClient {
    * for each partition, even one that it has just reported as expired. They keep their sequence
    * numbers, so they overtake nothing, and their sends are UNKNOWN.
    */
-  void stop() {
+  void closeProducerNow() {
     try {
       producer.close(Duration.ZERO);
     } catch (RuntimeException e) {
@@ -368,17 +375,17 @@ final class ProducerClient {
    */
   void dispose(Throwable why) {
     closeLanes();
-    stop();
+    closeProducerNow();
     String broke = "its Kafka producer broke (" + why + ")";
-    abandon(broke);
-    while (!lanes().allMatch(KafkaLane::isDrained) || reporting.get() > 0) {
-      LockSupport.parkNanos(CHECK_NANOS);
-      abandon(broke);
+    abandonSends(broke);
+    while (!allLanes().allMatch(KafkaLane::isDrained) || failuresBeingReported.get() > 0) {
+      LockSupport.parkNanos(DISPOSE_POLL_INTERVAL_NANOS);
+      abandonSends(broke);
     }
   }
 
   /** Ends all sends in flight. */
-  void abandon(String why) {
-    lanes().forEach(lane -> lane.abandon(why));
+  void abandonSends(String why) {
+    allLanes().forEach(lane -> lane.abandonSends(why));
   }
 }

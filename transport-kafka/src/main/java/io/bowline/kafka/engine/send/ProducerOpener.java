@@ -11,45 +11,47 @@ import org.jspecify.annotations.Nullable;
 /** Opens the producers of the {@link KafkaSenders}. Thread-safe. */
 public final class ProducerOpener {
   private final SafeSettings settings;
-  private final Function<Map<String, Object>, Producer<byte[], byte[]>> clients;
-  private final String suffix;
+  private final Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory;
+  private final String clientIdSuffix;
   private @Nullable Boolean firstWasLarge;
 
   /**
-   * @param suffix is appended to the client id of the producers of a {@link SenderPair}
+   * @param clientIdSuffix is appended to the client id of the producers of a {@link SenderPair}
    */
   public ProducerOpener(
       SafeSettings settings,
-      String suffix,
-      Function<Map<String, Object>, Producer<byte[], byte[]>> clients) {
+      String clientIdSuffix,
+      Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory) {
     this.settings = settings;
-    this.suffix = suffix;
-    this.clients = clients;
+    this.clientIdSuffix = clientIdSuffix;
+    this.producerFactory = producerFactory;
   }
 
-  public Producer<byte[], byte[]> usual() {
-    return clients.apply(named(false));
+  public Producer<byte[], byte[]> openWithDefaultBatches() {
+    return producerFactory.apply(settingsWithUniqueClientId(false));
   }
 
   /** Opens the producers of the sender with large batches. */
-  public Supplier<Producer<byte[], byte[]>> large() {
-    return new LargeBatches(SafeSettings.LARGE_BATCH_BYTES, () -> named(true), clients);
+  public Supplier<Producer<byte[], byte[]>> largeBatchOpener() {
+    return new LargeBatches(
+        SafeSettings.LARGE_BATCH_BYTES, () -> settingsWithUniqueClientId(true), producerFactory);
   }
 
   /** Opens the producers of one of the {@link RunSenders}. */
-  public Supplier<Producer<byte[], byte[]>> runs(int number, boolean largeBatches) {
+  public Supplier<Producer<byte[], byte[]>> runProducerOpener(int number, boolean largeBatches) {
     return largeBatches
-        ? new LargeBatches(SafeSettings.RUN_BATCH_BYTES, () -> settings.runs(number), clients)
-        : () -> clients.apply(settings.runs(number));
+        ? new LargeBatches(
+            SafeSettings.RUN_BATCH_BYTES, () -> settings.forRunProducer(number), producerFactory)
+        : () -> producerFactory.apply(settings.forRunProducer(number));
   }
 
   /**
    * Gives each producer of a pair its own client id, since two clients with one id would collide in
    * JMX.
    */
-  private synchronized Map<String, Object> named(boolean large) {
-    Map<String, Object> chosen = settings.producer();
-    chosen.computeIfPresent("client.id", (name, id) -> id + suffix);
+  private synchronized Map<String, Object> settingsWithUniqueClientId(boolean large) {
+    Map<String, Object> chosen = settings.forProducer();
+    chosen.computeIfPresent("client.id", (name, id) -> id + clientIdSuffix);
     if (firstWasLarge == null) {
       firstWasLarge = large;
     } else if (firstWasLarge != large) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RunSenders {
   /** Further brokers share the senders of the first 16, since each sender has threads. */
-  static final int MOST_BROKERS = 16;
+  static final int MAX_BROKERS = 16;
 
   static final int UNKNOWN_BROKER = -1;
 
@@ -38,19 +38,19 @@ public final class RunSenders {
 
   /** The sender and the sends in flight of one lane. Guarded by the lock of {@code RunSenders}. */
   private static final class Lane {
-    final int broker;
+    final int brokerIndex;
     final boolean takesLargeBatches;
 
     /** The lane's sender; null while no sender has a message of the lane. */
     @Nullable KafkaSender sender;
 
-    boolean placed;
-    int open;
-    long failures;
-    long failuresPassed;
+    boolean usesLargeBatches;
+    int sendsInFlight;
+    long failureCount;
+    long failuresBeforeLastConfirm;
 
-    Lane(int broker, boolean takesLargeBatches) {
-      this.broker = broker;
+    Lane(int brokerIndex, boolean takesLargeBatches) {
+      this.brokerIndex = brokerIndex;
       this.takesLargeBatches = takesLargeBatches;
     }
   }
@@ -64,13 +64,13 @@ public final class RunSenders {
   private final Predicate<String> takesLargeBatches;
   private final Map<String, Topic> topics = new ConcurrentHashMap<>();
   private final Map<Kind, KafkaSender> senders = new HashMap<>();
-  private final List<Integer> brokers = new ArrayList<>();
+  private final List<Integer> brokerIds = new ArrayList<>();
 
   /** For each broker, how many lanes may have large batches. */
-  private final int[] eligible = new int[MOST_BROKERS];
+  private final int[] eligibleLanesByBroker = new int[MAX_BROKERS];
 
   /** For each broker, how many lanes have large batches now. They share one buffer. */
-  private final int[] placed = new int[MOST_BROKERS];
+  private final int[] largeBatchLanesByBroker = new int[MAX_BROKERS];
 
   private boolean closed;
 
@@ -86,20 +86,22 @@ public final class RunSenders {
   }
 
   /** Opens the senders that a lane may get, and loads its partitions. Waits for the broker. */
-  void prepare(String name, int lane, int broker) {
-    Topic topic = topic(name);
+  void prepareLane(String name, int lane, int broker) {
+    Topic topic = getOrCreateTopic(name);
     Boolean large = topic.takesLargeBatches;
     if (large == null) {
       large = takesLargeBatches.test(name);
       topic.takesLargeBatches = large;
     }
-    sendersFor(register(topic, lane, broker, large)).forEach(sender -> sender.warm(name));
+    sendersFor(registerLane(topic, lane, broker, large))
+        .forEach(sender -> sender.preloadPartitions(name));
   }
 
   private synchronized List<KafkaSender> sendersFor(Lane lane) {
-    KafkaSender first = sender(lane.broker, lane.takesLargeBatches);
-    return lane.takesLargeBatches && eligible[lane.broker] > LargeBatches.MOST_LANES
-        ? List.of(first, sender(lane.broker, false))
+    KafkaSender first = getOrCreateSender(lane.brokerIndex, lane.takesLargeBatches);
+    return lane.takesLargeBatches
+            && eligibleLanesByBroker[lane.brokerIndex] > LargeBatches.MAX_LANES
+        ? List.of(first, getOrCreateSender(lane.brokerIndex, false))
         : List.of(first);
   }
 
@@ -108,43 +110,45 @@ public final class RunSenders {
    * grown.
    */
   void handOver(Outgoing message, SendCallback result) {
-    Topic topic = topic(message.topic());
+    Topic topic = getOrCreateTopic(message.topic());
     Lane lane = topic.lanes.get(message.lane());
     if (lane == null) {
       lane =
-          register(
+          registerLane(
               topic, message.lane(), UNKNOWN_BROKER, Boolean.TRUE.equals(topic.takesLargeBatches));
     }
-    Counted counted = begin(lane, result);
+    Counted counted = beginSend(lane, result);
     counted.sender.handOver(message, counted);
   }
 
-  private Topic topic(String name) {
+  private Topic getOrCreateTopic(String name) {
     return topics.computeIfAbsent(name, first -> new Topic());
   }
 
-  private synchronized Lane register(Topic topic, int number, int broker, boolean large) {
-    if (!brokers.contains(broker)) {
-      brokers.add(broker);
+  private synchronized Lane registerLane(Topic topic, int number, int broker, boolean large) {
+    if (!brokerIds.contains(broker)) {
+      brokerIds.add(broker);
     }
-    int index = brokers.indexOf(broker) % MOST_BROKERS;
+    int index = brokerIds.indexOf(broker) % MAX_BROKERS;
     return topic.lanes.computeIfAbsent(
         number,
         first -> {
-          eligible[index] += large ? 1 : 0;
+          eligibleLanesByBroker[index] += large ? 1 : 0;
           return new Lane(index, large);
         });
   }
 
-  private synchronized Counted begin(Lane lane, SendCallback result) {
+  private synchronized Counted beginSend(Lane lane, SendCallback result) {
     KafkaSender sender = lane.sender;
     if (sender == null) {
-      lane.placed = lane.takesLargeBatches && placed[lane.broker] < LargeBatches.MOST_LANES;
-      placed[lane.broker] += lane.placed ? 1 : 0;
-      sender = sender(lane.broker, lane.placed);
+      lane.usesLargeBatches =
+          lane.takesLargeBatches
+              && largeBatchLanesByBroker[lane.brokerIndex] < LargeBatches.MAX_LANES;
+      largeBatchLanesByBroker[lane.brokerIndex] += lane.usesLargeBatches ? 1 : 0;
+      sender = getOrCreateSender(lane.brokerIndex, lane.usesLargeBatches);
       lane.sender = sender;
     }
-    lane.open++;
+    lane.sendsInFlight++;
     return new Counted(lane, sender, result);
   }
 
@@ -152,15 +156,16 @@ public final class RunSenders {
    * Releases the lane's sender once it holds no message of the lane. The client may keep a failed
    * message until it confirms one that it got later.
    */
-  private synchronized void end(Counted send, boolean confirmed) {
+  private synchronized void endSend(Counted send, boolean confirmed) {
     Lane lane = send.lane;
     if (confirmed) {
-      lane.failuresPassed = Math.max(lane.failuresPassed, send.failuresBefore);
+      lane.failuresBeforeLastConfirm =
+          Math.max(lane.failuresBeforeLastConfirm, send.failuresBefore);
     } else {
-      lane.failures++;
+      lane.failureCount++;
     }
-    if (--lane.open == 0 && lane.failuresPassed == lane.failures) {
-      placed[lane.broker] -= lane.placed ? 1 : 0;
+    if (--lane.sendsInFlight == 0 && lane.failuresBeforeLastConfirm == lane.failureCount) {
+      largeBatchLanesByBroker[lane.brokerIndex] -= lane.usesLargeBatches ? 1 : 0;
       lane.sender = null;
     }
   }
@@ -178,7 +183,7 @@ public final class RunSenders {
     Counted(Lane lane, KafkaSender sender, SendCallback result) {
       this.lane = lane;
       this.sender = sender;
-      this.failuresBefore = lane.failures;
+      this.failuresBefore = lane.failureCount;
       this.result = result;
     }
 
@@ -187,7 +192,7 @@ public final class RunSenders {
       try {
         result.confirmed(receipt);
       } finally {
-        end(this, true);
+        endSend(this, true);
       }
     }
 
@@ -196,7 +201,7 @@ public final class RunSenders {
       try {
         result.failed(failure);
       } finally {
-        end(this, false);
+        endSend(this, false);
       }
     }
 
@@ -216,11 +221,11 @@ public final class RunSenders {
     }
   }
 
-  private KafkaSender sender(int broker, boolean large) {
-    return senders.computeIfAbsent(new Kind(broker, large), this::create);
+  private KafkaSender getOrCreateSender(int broker, boolean large) {
+    return senders.computeIfAbsent(new Kind(broker, large), this::createSender);
   }
 
-  private KafkaSender create(Kind kind) {
+  private KafkaSender createSender(Kind kind) {
     KafkaSender sender = factory.create(senders.size() + 1, kind.large);
     if (closed) {
       sender.closeAtOnce();
@@ -233,7 +238,7 @@ public final class RunSenders {
   }
 
   /** Returns the senders for the caller to close. Later ones refuse all messages. */
-  synchronized List<KafkaSender> end() {
+  synchronized List<KafkaSender> beginClosing() {
     closed = true;
     return senders();
   }

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class SendQueue {
   /** Ended sends are removed in groups of so many, which share the cost of the lock. */
-  private static final int SWEEP_EVERY = 32;
+  private static final int ENDED_SENDS_PER_SWEEP = 32;
 
-  private final ReentrantLock sweeping = new ReentrantLock();
+  private final ReentrantLock sweepLock = new ReentrantLock();
   private final AtomicReference<KafkaSend> tail;
 
   /** The front: a send that has ended, followed by those in flight. */
@@ -36,48 +36,48 @@ final class SendQueue {
   }
 
   /** Whether another send was added after this one. */
-  boolean isFollowed(KafkaSend send) {
+  boolean hasSendsAfter(KafkaSend send) {
     return tail.get() != send;
   }
 
   /** Counts a send that has ended, and at intervals removes ended sends from the front. */
-  void ended() {
-    if (++endedSinceSweep >= SWEEP_EVERY && sweeping.tryLock()) {
+  void onSendEnded() {
+    if (++endedSinceSweep >= ENDED_SENDS_PER_SWEEP && sweepLock.tryLock()) {
       try {
         endedSinceSweep = 0;
-        advance();
+        dropEndedSends();
       } finally {
-        sweeping.unlock();
+        sweepLock.unlock();
       }
     }
   }
 
   /** The first send that has not ended. */
-  @Nullable KafkaSend oldest() {
-    sweeping.lock();
+  @Nullable KafkaSend oldestInFlight() {
+    sweepLock.lock();
     try {
-      return advance();
+      return dropEndedSends();
     } finally {
-      sweeping.unlock();
+      sweepLock.unlock();
     }
   }
 
   /** Whether a send that has not ended meets a condition. */
-  boolean holds(Predicate<KafkaSend> condition) {
-    sweeping.lock();
+  boolean hasSendMatching(Predicate<KafkaSend> condition) {
+    sweepLock.lock();
     try {
-      for (KafkaSend send = advance(); send != null; send = send.next) {
+      for (KafkaSend send = dropEndedSends(); send != null; send = send.next) {
         if (!send.isDone() && condition.test(send)) {
           return true;
         }
       }
       return false;
     } finally {
-      sweeping.unlock();
+      sweepLock.unlock();
     }
   }
 
-  private @Nullable KafkaSend advance() {
+  private @Nullable KafkaSend dropEndedSends() {
     KafkaSend front = head;
     KafkaSend next = front.next;
     while (next != null && next.isDone()) {

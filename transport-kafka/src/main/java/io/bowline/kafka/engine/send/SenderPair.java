@@ -14,60 +14,63 @@ import java.util.function.Predicate;
  * partitions would exhaust. A sender opens its producer only when it is used. Thread-safe.
  */
 public final class SenderPair {
-  private final KafkaSender usual;
-  private final KafkaSender large;
+  private final KafkaSender defaultSender;
+  private final KafkaSender largeBatchSender;
   private final Predicate<String> takesLargeBatches;
 
   /** For each topic, how many of its first lanes have large batches. */
-  private final Map<String, Integer> largeLanes = new ConcurrentHashMap<>();
+  private final Map<String, Integer> largeBatchLanesByTopic = new ConcurrentHashMap<>();
 
-  private int spareLanes = LargeBatches.MOST_LANES;
+  private int spareLargeBatchLanes = LargeBatches.MAX_LANES;
 
   /**
    * @param takesLargeBatches whether a topic is known to accept large batches; may wait for the
    *     broker
    */
-  public SenderPair(KafkaSender usual, KafkaSender large, Predicate<String> takesLargeBatches) {
-    this.usual = usual;
-    this.large = large;
+  public SenderPair(
+      KafkaSender defaultSender,
+      KafkaSender largeBatchSender,
+      Predicate<String> takesLargeBatches) {
+    this.defaultSender = defaultSender;
+    this.largeBatchSender = largeBatchSender;
     this.takesLargeBatches = takesLargeBatches;
   }
 
   /** Chooses the sender of a new topic, and loads the partitions before the first send. */
-  void warm(String topic, int lanes) {
+  void preloadPartitions(String topic, int lanes) {
     // The topic's limit is looked up even if no lanes are spare, so that it is known for runs
     // in a later outage.
-    if (!largeLanes.containsKey(topic) && takesLargeBatches.test(topic)) {
-      reserve(topic, lanes);
+    if (!largeBatchLanesByTopic.containsKey(topic) && takesLargeBatches.test(topic)) {
+      reserveLargeBatchLanes(topic, lanes);
     }
-    if (largeLanes(topic) > 0) {
-      large.warm(topic);
+    if (largeBatchLaneCount(topic) > 0) {
+      largeBatchSender.preloadPartitions(topic);
     }
-    if (largeLanes(topic) < lanes) {
-      usual.warm(topic);
-    }
-  }
-
-  private synchronized void reserve(String topic, int lanes) {
-    if (lanes <= spareLanes && largeLanes.putIfAbsent(topic, lanes) == null) {
-      spareLanes -= lanes;
+    if (largeBatchLaneCount(topic) < lanes) {
+      defaultSender.preloadPartitions(topic);
     }
   }
 
-  private int largeLanes(String topic) {
-    Integer known = largeLanes.get(topic);
-    return known != null ? known : largeLanes.computeIfAbsent(topic, first -> 0);
+  private synchronized void reserveLargeBatchLanes(String topic, int lanes) {
+    if (lanes <= spareLargeBatchLanes && largeBatchLanesByTopic.putIfAbsent(topic, lanes) == null) {
+      spareLargeBatchLanes -= lanes;
+    }
   }
 
-  boolean knows(String topic) {
-    return largeLanes.containsKey(topic);
+  private int largeBatchLaneCount(String topic) {
+    Integer known = largeBatchLanesByTopic.get(topic);
+    return known != null ? known : largeBatchLanesByTopic.computeIfAbsent(topic, first -> 0);
   }
 
-  KafkaSender of(String topic, int lane) {
-    return lane < largeLanes(topic) ? large : usual;
+  boolean hasTopic(String topic) {
+    return largeBatchLanesByTopic.containsKey(topic);
+  }
+
+  KafkaSender senderFor(String topic, int lane) {
+    return lane < largeBatchLaneCount(topic) ? largeBatchSender : defaultSender;
   }
 
   List<KafkaSender> senders() {
-    return List.of(large, usual);
+    return List.of(largeBatchSender, defaultSender);
   }
 }

@@ -10,25 +10,25 @@ import io.bowline.transport.Outgoing;
  */
 final class TopicLimits {
   /** A body of so many bytes is assumed to fit in every topic. */
-  private static final int SMALL_BYTES = 4 << 10;
+  private static final int SAFE_BODY_BYTES = 4 << 10;
 
   /** A larger copy may exceed the limit by its headers, whatever bodies were stored. */
   private static final int LARGE_COPY_BYTES = 256 << 10;
 
-  private volatile int largestStored = SMALL_BYTES;
+  private volatile int largestStoredBytes = SAFE_BODY_BYTES;
   private volatile boolean storedWithoutKey;
 
   /** Whether the message may exceed {@code max.message.bytes}, or lack the key of compaction. */
   boolean mayRefuse(Outgoing message) {
     int size = message.body().length;
-    return size > largestStored
+    return size > largestStoredBytes
         || (size > LARGE_COPY_BYTES && message.raw().isPresent())
         || (message.key() == null && !storedWithoutKey);
   }
 
-  void stored(Outgoing message) {
-    if (message.body().length > largestStored) {
-      largestStored = message.body().length;
+  void onStored(Outgoing message) {
+    if (message.body().length > largestStoredBytes) {
+      largestStoredBytes = message.body().length;
     }
     if (message.key() == null && !storedWithoutKey) {
       storedWithoutKey = true;
@@ -36,9 +36,9 @@ final class TopicLimits {
   }
 
   /** The broker refused a message for its own fault. If that was unexpected, the topic changed. */
-  void refused(Outgoing message) {
+  void onRefused(Outgoing message) {
     if (!mayRefuse(message)) {
-      largestStored = SMALL_BYTES;
+      largestStoredBytes = SAFE_BODY_BYTES;
       storedWithoutKey = false;
     }
   }

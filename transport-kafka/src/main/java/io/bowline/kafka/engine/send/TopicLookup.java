@@ -15,52 +15,54 @@ import org.jspecify.annotations.Nullable;
  */
 final class TopicLookup {
   /** How long after a failed lookup the sends to the topic fail at once. */
-  private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long FAILURE_VALIDITY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private record Failure(Throwable seen, long at) {}
+  private record Failure(Throwable cause, long atNanos) {}
 
-  private final ProducerClient instance;
+  private final ProducerClient client;
   private final String topic;
-  private final Executor background;
+  private final Executor executor;
   private final AtomicBoolean running = new AtomicBoolean();
-  private volatile @Nullable Failure last;
+  private volatile @Nullable Failure lastFailure;
 
-  TopicLookup(ProducerClient instance, String topic, Executor background) {
-    this.instance = instance;
+  TopicLookup(ProducerClient client, String topic, Executor executor) {
+    this.client = client;
     this.topic = topic;
-    this.background = background;
+    this.executor = executor;
   }
 
   /** Whether the client throws this while it waits for the partitions of a topic. */
-  static boolean isFailure(Throwable seen) {
+  static boolean isLookupFailure(Throwable seen) {
     return seen.getClass() == TimeoutException.class || seen instanceof TopicAuthorizationException;
   }
 
   /** Why a send at this time would fail; null if no recent lookup failed. */
-  @Nullable Throwable failure(long at) {
-    Failure failure = last;
-    return failure != null && at - failure.at < VALID_NANOS ? failure.seen : null;
+  @Nullable Throwable recentFailure(long nowNanos) {
+    Failure failure = lastFailure;
+    return failure != null && nowNanos - failure.atNanos < FAILURE_VALIDITY_NANOS
+        ? failure.cause
+        : null;
   }
 
   /** Starts a lookup, unless one is running. */
   void start() {
     if (running.compareAndSet(false, true)) {
-      background.execute(this::run);
+      executor.execute(this::lookUpPartitions);
     }
   }
 
-  void found() {
-    last = null;
+  void clearFailure() {
+    lastFailure = null;
   }
 
-  private void run() {
+  private void lookUpPartitions() {
     try {
-      instance.producer().partitionsFor(topic);
-      found();
+      client.producer().partitionsFor(topic);
+      clearFailure();
     } catch (RuntimeException e) {
-      last = isFailure(e) ? new Failure(e, instance.now()) : null;
+      lastFailure = isLookupFailure(e) ? new Failure(e, client.nowNanos()) : null;
       if (KafkaVerdicts.endsProducer(e)) {
-        instance.end(e); // the client throws a refused login only once
+        client.retireAndDispose(e); // the client throws a refused login only once
       }
     } finally {
       running.set(false);

@@ -15,23 +15,23 @@ class GroupBacklogTest {
 
   @Test
   void theBacklogIsTheMessagesAfterTheCommit() {
-    assertEquals(60, GroupBacklog.unread(at(40), 10, 100));
-    assertEquals(0, GroupBacklog.unread(at(100), 10, 100));
+    assertEquals(60, GroupBacklog.countUnread(at(40), 10, 100));
+    assertEquals(0, GroupBacklog.countUnread(at(100), 10, 100));
   }
 
   @Test
   void withoutACommitTheBacklogIsAllRetainedMessages() {
-    assertEquals(90, GroupBacklog.unread(null, 10, 100));
-    assertEquals(0, GroupBacklog.unread(null, 100, 100));
+    assertEquals(90, GroupBacklog.countUnread(null, 10, 100));
+    assertEquals(0, GroupBacklog.countUnread(null, 100, 100));
   }
 
   @Test
   void messagesDeletedByRetentionAreNotCounted() {
-    assertEquals(90, GroupBacklog.unread(at(3), 10, 100));
+    assertEquals(90, GroupBacklog.countUnread(at(3), 10, 100));
   }
 
   @Test
   void aLogThatEndsBeforeTheCommitIsReadFromItsBeginning() {
-    assertEquals(90, GroupBacklog.unread(at(101), 10, 100));
+    assertEquals(90, GroupBacklog.countUnread(at(101), 10, 100));
   }
 }

@@ -205,7 +205,7 @@ final class KafkaSecurityIT {
         SafeSettings.of(
             kafka.at(
                 LocalKafkaListener.SASL_TLS, SecuredKafka.scram("batcher", SecuredKafka.SECRET)));
-    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.admin()), settings);
+    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.forAdmin()), settings);
     try {
       Lookups lookups = new Lookups(admin, Patience.limit(), BatchedRequest.Pace.PERIODIC);
       // The first of each kind is sent at once, and the others together.
@@ -514,11 +514,11 @@ final class KafkaSecurityIT {
       transport.admin().ensure(TopicSpec.of(own).lanes(2));
       assertGrowthNeeds(
           transport, own, "ALTER, DESCRIBE_CONFIGS, READ on topic " + own, "on group");
-      kafka.grantGroup("grower", KafkaGrowth.group(own), AclOperation.DESCRIBE);
+      kafka.grantGroup("grower", KafkaGrowth.recordGroupOf(own), AclOperation.DESCRIBE);
       assertGrowthNeeds(transport, own, "ALTER, DESCRIBE_CONFIGS, READ on topic " + own);
       kafka.grant(
           "grower", own, AclOperation.ALTER, AclOperation.DESCRIBE_CONFIGS, AclOperation.READ);
-      assertGrowthNeeds(transport, own, "Read on group " + KafkaGrowth.group(own));
+      assertGrowthNeeds(transport, own, "Read on group " + KafkaGrowth.recordGroupOf(own));
       assertEquals(2, transport.capability(Growable.class).orElseThrow().lanes(own));
 
       try (Transport writer = with("shop", AclOperation.WRITE);

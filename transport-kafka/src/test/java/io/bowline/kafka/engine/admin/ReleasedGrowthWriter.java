@@ -58,7 +58,8 @@ public final class ReleasedGrowthWriter {
               if (growth.state() == Growth.State.MOVING && lines.isEmpty()) {
                 sendToEachKey(bowline, topic, "2");
                 OffsetAndMetadata state =
-                    Objects.requireNonNull(kafka.committed(KafkaGrowth.group(topic), topic, 0));
+                    Objects.requireNonNull(
+                        kafka.committed(KafkaGrowth.recordGroupOf(topic), topic, 0));
                 lines.add(state.metadata().replace(topicId(kafka, topic), TOPIC_ID));
                 copyLane(0);
                 copyLane(1);

@@ -333,7 +333,7 @@ final class KafkaAuditIT {
     Admin admin =
         (Admin)
             Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Admin.class}, late);
-    TopicAudit audit = new KafkaAudit(() -> admin, Duration.ofMinutes(1), () -> 1).of(safe);
+    TopicAudit audit = new KafkaAudit(() -> admin, Duration.ofMinutes(1), () -> 1).auditTopic(safe);
     assertEquals(Map.of(), once, "both were asked");
     assertEquals(Durability.REPLICATED, audit.durability());
   }

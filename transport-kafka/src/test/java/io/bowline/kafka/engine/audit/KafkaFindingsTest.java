@@ -38,9 +38,10 @@ final class KafkaFindingsTest {
   @Test
   void aSettingThatIsNotReportedIsUnverifiableAndStopsNoService() {
     KafkaSettings none = reported(Map.of());
-    List<Finding> ofTopic = new TopicFindings("orders", Fact.of(TOPIC), Fact.of(none)).all(1 << 20);
+    List<Finding> ofTopic =
+        new TopicFindings("orders", Fact.of(TOPIC), Fact.of(none)).checkAll(1 << 20);
     List<Finding> ofCluster =
-        new ClusterFindings(Fact.of(none), Fact.of(Map.of())).all(Fact.of(TOPIC));
+        new ClusterFindings(Fact.of(none), Fact.of(Map.of())).checkAll(Fact.of(TOPIC));
     for (String check :
         List.of(
             "min-insync-replicas",
@@ -70,11 +71,16 @@ final class KafkaFindingsTest {
     assertEquals(Durability.UNVERIFIED, TopicFindings.durability(TOPIC, reported(Map.of())));
     assertEquals(
         Durability.UNVERIFIED,
-        TopicFindings.durability(TOPIC, reported(Map.of(TopicFindings.MIN_IN_SYNC, "2"))));
+        TopicFindings.durability(TOPIC, reported(Map.of(TopicFindings.MIN_IN_SYNC_SETTING, "2"))));
     assertEquals(
         Durability.REPLICATED,
         TopicFindings.durability(
             TOPIC,
-            reported(Map.of(TopicFindings.MIN_IN_SYNC, "2", TopicFindings.UNCLEAN, "false"))));
+            reported(
+                Map.of(
+                    TopicFindings.MIN_IN_SYNC_SETTING,
+                    "2",
+                    TopicFindings.UNCLEAN_ELECTION_SETTING,
+                    "false"))));
   }
 }

@@ -75,10 +75,10 @@ final class BatchedRequestTest {
     BatchedRequest<String, Integer> topics = batched(pace);
     List<CompletableFuture<Integer>> answers = new ArrayList<>();
     for (int i = 0; i < consumers; i++) {
-      answers.add(topics.ask("topic-" + i));
+      answers.add(topics.lookUp("topic-" + i));
       pass(millis(5_000) / consumers);
     }
-    pass(pace.longest.toNanos());
+    pass(pace.maxInterval.toNanos());
     assertTrue(answers.stream().allMatch(CompletableFuture::isDone));
     return requests.size();
   }
@@ -100,7 +100,8 @@ final class BatchedRequestTest {
   @Test
   void anAnswerIsNeverFromARequestThatWasSentBeforeItsLookUp() {
     BatchedRequest<String, Integer> topics = batched(Pace.PROMPT);
-    var answers = List.of(topics.ask("a"), topics.ask("a"), topics.ask("a"), topics.ask("b"));
+    var answers =
+        List.of(topics.lookUp("a"), topics.lookUp("a"), topics.lookUp("a"), topics.lookUp("b"));
     pass(2 * roundTrip);
     assertEquals(List.of(1, 2, 2, 2), answers.stream().map(one -> one.getNow(0)).toList());
     assertEquals(List.of(Set.of("a"), Set.of("a", "b")), requests);
@@ -109,8 +110,8 @@ final class BatchedRequestTest {
   @Test
   void keysThatFailOrHangDoNotAffectOthers() {
     BatchedRequest<String, Integer> topics = batched(Pace.PROMPT);
-    var answers = topics.askAll(List.of("silent", "denied", "a"));
-    CompletableFuture<Integer> next = topics.ask("b");
+    var answers = topics.lookUpAll(List.of("silent", "denied", "a"));
+    CompletableFuture<Integer> next = topics.lookUp("b");
     pass(2 * roundTrip);
     assertTrue(answers.apply("denied").isCompletedExceptionally());
     assertEquals(1, answers.apply("a").getNow(0));
@@ -120,7 +121,7 @@ final class BatchedRequestTest {
   @Test
   void aRequestWithoutAnyAnswerDelaysTheNextByOneSecond() {
     BatchedRequest<String, Integer> topics = batched(Pace.PROMPT);
-    var answers = List.of(topics.ask("silent"), topics.ask("a"));
+    var answers = List.of(topics.lookUp("silent"), topics.lookUp("a"));
     pass(millis(1_000) + roundTrip);
     assertEquals(List.of(0, 2), answers.stream().map(one -> one.getNow(0)).toList());
   }
@@ -128,8 +129,8 @@ final class BatchedRequestTest {
   @Test
   void aLookUpAfterCloseFails() {
     BatchedRequest<String, Integer> topics = batched(Pace.PERIODIC);
-    assertFalse(topics.ask("a").isDone());
+    assertFalse(topics.lookUp("a").isDone());
     closed = true;
-    assertTrue(topics.ask("b").isCompletedExceptionally());
+    assertTrue(topics.lookUp("b").isCompletedExceptionally());
   }
 }

@@ -24,6 +24,8 @@ final class ClientVersionTest {
 
   @Test
   void theClientReportsItsVersion() {
-    assertTrue(ClientVersion.found().matches("\\d+\\.\\d+.*"), ClientVersion::found);
+    assertTrue(
+        ClientVersion.readFromClassPath().matches("\\d+\\.\\d+.*"),
+        ClientVersion::readFromClassPath);
   }
 }

@@ -49,7 +49,7 @@ final class KafkaVerdictsTableTest {
   private static boolean inTable(Class<?> kind) {
     return KafkaVerdicts.TABLE.stream()
         .filter(row -> row.moment() != Moment.LATER_ANSWER && OF_SENDS.contains(row.moment()))
-        .anyMatch(row -> row.words() == null && row.seen().isAssignableFrom(kind));
+        .anyMatch(row -> row.messagePart() == null && row.exceptionType().isAssignableFrom(kind));
   }
 
   private static List<Class<?>> exceptionsOfTheClient() throws IOException, URISyntaxException {
@@ -93,7 +93,7 @@ final class KafkaVerdictsTableTest {
         OF_SENDS.stream().sorted().map(KafkaVerdictsTableTest::list).toList(),
         Stream.of(section.split("\n\n")).filter(block -> block.startsWith("- ")).toList());
     String ending =
-        KafkaVerdicts.ENDS_PRODUCER.stream()
+        KafkaVerdicts.FATAL_PRODUCER_ERRORS.stream()
             .map(kind -> "`" + kind.getSimpleName() + "`")
             .collect(Collectors.joining(", ", "producer after these: ", "\n"));
     assertTrue(section.contains(ending), "docs/reference/brokers.md lacks: " + ending);
@@ -105,7 +105,7 @@ final class KafkaVerdictsTableTest {
     for (Row row : KafkaVerdicts.TABLE) {
       if (row.moment() == moment) {
         String outcome =
-            "**" + row.verdict() + "**" + (row.ofMessage() ? ", by its own fault" : "");
+            "**" + row.verdict() + "**" + (row.isMessageFault() ? ", by its own fault" : "");
         items
             .computeIfAbsent(outcome, key -> new StringJoiner(", ", "- " + key + ": ", ""))
             .add(name(row));
@@ -115,10 +115,10 @@ final class KafkaVerdictsTableTest {
   }
 
   private static String name(Row row) {
-    if (row.seen() == Throwable.class) {
+    if (row.exceptionType() == Throwable.class) {
       return "any exception";
     }
-    String words = row.words() == null ? "" : " (\"" + row.words() + "\")";
-    return "`" + row.seen().getSimpleName() + "`" + words;
+    String words = row.messagePart() == null ? "" : " (\"" + row.messagePart() + "\")";
+    return "`" + row.exceptionType().getSimpleName() + "`" + words;
   }
 }

@@ -69,7 +69,7 @@ final class KafkaVerdictsTest {
   @ParameterizedTest(name = "{0} {1} is {2}")
   @MethodSource("rows")
   void eachRowHasItsVerdict(Moment moment, Throwable seen, Verdict verdict) {
-    TransportException exception = KafkaVerdicts.exception(moment, "Trying", seen);
+    TransportException exception = KafkaVerdicts.toTransportException(moment, "Trying", seen);
     assertEquals(verdict, exception.verdict());
     assertEquals(seen, exception.getCause());
     String message = String.valueOf(exception.getMessage());
@@ -180,9 +180,10 @@ final class KafkaVerdictsTest {
         new SaslAuthenticationException(
             "Cannot change principals during re-authentication from User.a: User.b");
     for (Moment moment : Moment.values()) {
-      assertEquals(Verdict.UNKNOWN, KafkaVerdicts.exception(moment, "Trying", seen).verdict());
+      assertEquals(
+          Verdict.UNKNOWN, KafkaVerdicts.toTransportException(moment, "Trying", seen).verdict());
     }
-    assertFalse(KafkaVerdicts.isLasting(seen));
+    assertFalse(KafkaVerdicts.isPermanentRefusal(seen));
   }
 
   @Test
@@ -193,7 +194,7 @@ final class KafkaVerdictsTest {
             .flatMap(
                 row ->
                     KafkaVerdicts.TABLE.stream()
-                        .filter(known -> known.fits((Moment) row[0], (Throwable) row[1]))
+                        .filter(known -> known.matches((Moment) row[0], (Throwable) row[1]))
                         .limit(1))
             .collect(Collectors.toSet());
     assertEquals(Set.copyOf(KafkaVerdicts.TABLE), tested);
@@ -206,7 +207,8 @@ final class KafkaVerdictsTest {
             .map(Arguments::get)
             .filter(
                 row ->
-                    KafkaVerdicts.exception((Moment) row[0], "Trying", (Throwable) row[1])
+                    KafkaVerdicts.toTransportException(
+                            (Moment) row[0], "Trying", (Throwable) row[1])
                         .isOfMessage())
             .map(row -> row[0] + " " + ((Throwable) row[1]).getMessage())
             .toList();
@@ -222,9 +224,9 @@ final class KafkaVerdictsTest {
 
   @Test
   void theRefusalOfOneMessageOrTopicSaysNothingAboutTheNextProducer() {
-    assertFalse(KafkaVerdicts.isLasting(new RecordTooLargeException("2 MB")));
-    assertFalse(KafkaVerdicts.isLasting(new TopicAuthorizationException("orders")));
-    assertTrue(KafkaVerdicts.isLasting(new SaslAuthenticationException("who?")));
+    assertFalse(KafkaVerdicts.isPermanentRefusal(new RecordTooLargeException("2 MB")));
+    assertFalse(KafkaVerdicts.isPermanentRefusal(new TopicAuthorizationException("orders")));
+    assertTrue(KafkaVerdicts.isPermanentRefusal(new SaslAuthenticationException("who?")));
   }
 
   @Test

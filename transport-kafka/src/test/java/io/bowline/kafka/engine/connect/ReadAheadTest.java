@@ -12,24 +12,24 @@ final class ReadAheadTest {
 
   @Test
   void aSlowSubscriptionStaysWithinItsLimitAndKeepsNoResponse() {
-    ReadAhead bounds = ReadAhead.atLeast(MIB, 12);
+    ReadAhead bounds = ReadAhead.forGuaranteedBytes(MIB, 12);
     bounds.resize(MIB, true);
-    assertTrue(bounds.mostBytes() < MIB);
-    assertTrue(bounds.clientBytes() < 0);
+    assertTrue(bounds.maxFetchedBytes() < MIB);
+    assertTrue(bounds.maxClientBufferBytes() < 0);
   }
 
   @Test
   void aQuickSubscriptionKeepsRoomForWholeResponses() {
-    ReadAhead bounds = ReadAhead.atLeast(MIB, 12);
+    ReadAhead bounds = ReadAhead.forGuaranteedBytes(MIB, 12);
     bounds.resize(MIB, false);
-    assertEquals(3 * MIB, bounds.mostBytes());
-    assertEquals(3 * MIB, bounds.clientBytes());
+    assertEquals(3 * MIB, bounds.maxFetchedBytes());
+    assertEquals(3 * MIB, bounds.maxClientBufferBytes());
   }
 
   @Test
   void responsesThatTheUserHasAskedForAlwaysFit() {
     ReadAhead bounds = new ReadAhead(12, 50 * MIB, false, true);
     bounds.resize(MIB, true);
-    assertEquals(150 * MIB, bounds.mostBytes());
+    assertEquals(150 * MIB, bounds.maxFetchedBytes());
   }
 }

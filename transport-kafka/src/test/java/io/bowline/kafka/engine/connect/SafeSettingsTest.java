@@ -38,8 +38,10 @@ final class SafeSettingsTest {
   void aResponseIsLargeOnlyIfThePartitionsBoundThoseOfAllBrokers(
       int lanes, String query, String bytes) {
     SafeSettings settings = SafeSettings.of(config("kafka://h" + query));
-    assertEquals(bytes, String.valueOf(settings.consumer(SPEC, lanes).get("fetch.max.bytes")));
-    assertEquals(12 << 20, settings.readAhead(ReadAhead.atLeast(32 << 20, lanes)).mostBytes());
+    assertEquals(bytes, String.valueOf(settings.forConsumer(SPEC, lanes).get("fetch.max.bytes")));
+    assertEquals(
+        12 << 20,
+        settings.adjustReadAhead(ReadAhead.forGuaranteedBytes(32 << 20, lanes)).maxFetchedBytes());
   }
 
   @ParameterizedTest
@@ -104,12 +106,12 @@ final class SafeSettingsTest {
   })
   void aSafePropertyIsPassedOn(String name, String value) {
     SafeSettings settings = SafeSettings.of(config("kafka://h").properties(Map.of(name, value)));
-    assertDoesNotThrow(() -> new ProducerConfig(settings.producer()));
-    assertDoesNotThrow(() -> new ConsumerConfig(settings.consumer(SPEC, 1)));
-    assertDoesNotThrow(() -> new AdminClientConfig(settings.admin()));
-    assertPassedOn(ProducerConfig.configNames(), settings.producer(), name, value);
-    assertPassedOn(ConsumerConfig.configNames(), settings.consumer(SPEC, 1), name, value);
-    assertPassedOn(AdminClientConfig.configNames(), settings.admin(), name, value);
+    assertDoesNotThrow(() -> new ProducerConfig(settings.forProducer()));
+    assertDoesNotThrow(() -> new ConsumerConfig(settings.forConsumer(SPEC, 1)));
+    assertDoesNotThrow(() -> new AdminClientConfig(settings.forAdmin()));
+    assertPassedOn(ProducerConfig.configNames(), settings.forProducer(), name, value);
+    assertPassedOn(ConsumerConfig.configNames(), settings.forConsumer(SPEC, 1), name, value);
+    assertPassedOn(AdminClientConfig.configNames(), settings.forAdmin(), name, value);
   }
 
   private static void assertPassedOn(
@@ -148,26 +150,26 @@ final class SafeSettingsTest {
   @Test
   void aPropertyThatNoClientKnowsGoesToAllOfThem() {
     SafeSettings settings = SafeSettings.of(config("kafka://h?my.plugin=on"));
-    assertEquals("on", settings.producer().get("my.plugin"));
-    assertEquals("on", settings.consumer(SPEC, 1).get("my.plugin"));
-    assertEquals("on", settings.admin().get("my.plugin"));
+    assertEquals("on", settings.forProducer().get("my.plugin"));
+    assertEquals("on", settings.forConsumer(SPEC, 1).get("my.plugin"));
+    assertEquals("on", settings.forAdmin().get("my.plugin"));
   }
 
   @Test
   void propertiesWinOverTheAddress() {
     TransportConfig config = config("kafka://h?linger.ms=3").properties(Map.of("linger.ms", "7"));
-    assertEquals("7", SafeSettings.of(config).producer().get("linger.ms"));
+    assertEquals("7", SafeSettings.of(config).forProducer().get("linger.ms"));
   }
 
   @Test
   void theAddressNamesTheHosts() {
     SafeSettings settings = SafeSettings.of(config("kafka://h1:9093,h2"));
-    assertEquals("h1:9093,h2:9092", settings.producer().get("bootstrap.servers"));
+    assertEquals("h1:9093,h2:9092", settings.forProducer().get("bootstrap.servers"));
   }
 
   @Test
   void confirmedMeansAllInSyncReplicas() {
-    Map<String, Object> producer = SafeSettings.of(config("kafka://h")).producer();
+    Map<String, Object> producer = SafeSettings.of(config("kafka://h")).forProducer();
     assertEquals("all", producer.get("acks"));
     assertEquals(true, producer.get("enable.idempotence"));
     assertEquals(0, producer.get("linger.ms"));
@@ -177,12 +179,12 @@ final class SafeSettingsTest {
   @CsvSource({"request.timeout.ms,30000", "request.timeout.ms,600000", "linger.ms,25000"})
   void timeoutsOfTheUserFitInThoseThatDependOnThem(String name, String value) {
     SafeSettings settings = SafeSettings.of(config("kafka://h").properties(Map.of(name, value)));
-    Map<String, Object> producer = settings.producer();
+    Map<String, Object> producer = settings.forProducer();
     assertTrue(
         millis(producer, "request.timeout.ms") + millis(producer, "linger.ms")
             <= millis(producer, "delivery.timeout.ms"),
         producer::toString);
-    Map<String, Object> admin = settings.admin();
+    Map<String, Object> admin = settings.forAdmin();
     assertTrue(
         millis(admin, "request.timeout.ms") <= millis(admin, "default.api.timeout.ms"),
         admin::toString);
@@ -195,7 +197,7 @@ final class SafeSettingsTest {
   @Test
   void aLingerThatLeavesNoTimeToSendIsRefused() {
     SafeSettings settings = SafeSettings.of(config("kafka://h?linger.ms=30000"));
-    TransportException refused = assertThrows(TransportException.class, settings::producer);
+    TransportException refused = assertThrows(TransportException.class, settings::forProducer);
     assertTrue(String.valueOf(refused.getMessage()).contains("linger.ms"), refused::toString);
   }
 
@@ -203,7 +205,7 @@ final class SafeSettingsTest {
   @CsvSource({"PT0.2S", "PT1S", "PT3S", "PT30S", "PT10M"})
   void everyWaitOfASendFitsInTheConfirmTimeout(Duration confirm) {
     Map<String, Object> producer =
-        SafeSettings.of(config("kafka://h").confirmTimeout(confirm)).producer();
+        SafeSettings.of(config("kafka://h").confirmTimeout(confirm)).forProducer();
     assertDoesNotThrow(() -> new ProducerConfig(producer));
     long block = ((Number) producer.getOrDefault("max.block.ms", 0)).longValue();
     long delivery = ((Number) producer.getOrDefault("delivery.timeout.ms", 0)).longValue();
@@ -215,7 +217,7 @@ final class SafeSettingsTest {
 
   @Test
   void aGroupCommitsOnlyWhatIsAcceptedAndResetsNothing() {
-    Map<String, Object> consumer = SafeSettings.of(config("kafka://h")).consumer(SPEC, 1);
+    Map<String, Object> consumer = SafeSettings.of(config("kafka://h")).forConsumer(SPEC, 1);
     assertEquals("billing", consumer.get("group.id"));
     assertEquals(false, consumer.get("enable.auto.commit"));
     assertEquals("none", consumer.get("auto.offset.reset"));
@@ -228,7 +230,7 @@ final class SafeSettingsTest {
   @Test
   void theConsumerProtocolGetsNoAssignor() {
     Map<String, Object> consumer =
-        SafeSettings.of(config("kafka://h?group.protocol=consumer")).consumer(SPEC, 1);
+        SafeSettings.of(config("kafka://h?group.protocol=consumer")).forConsumer(SPEC, 1);
     assertFalse(consumer.containsKey("partition.assignment.strategy"));
   }
 
@@ -253,7 +255,7 @@ final class SafeSettingsTest {
   @Test
   void aLoginInTheAddressGoesInTlsUnlessTheClearIsAskedFor() {
     String address = "kafka://me:hu%22sh@h?sasl.mechanism=scram-sha-512";
-    Map<String, Object> producer = SafeSettings.of(config(address)).producer();
+    Map<String, Object> producer = SafeSettings.of(config(address)).forProducer();
     assertEquals("SASL_SSL", producer.get("security.protocol"));
     assertEquals("SCRAM-SHA-512", producer.get("sasl.mechanism"));
     assertEquals(
@@ -261,7 +263,8 @@ final class SafeSettingsTest {
             + " password=\"hu\\\"sh\";",
         producer.get("sasl.jaas.config"));
     String clear = address + "&security.protocol=SASL_PLAINTEXT";
-    assertEquals("SASL_PLAINTEXT", SafeSettings.of(config(clear)).admin().get("security.protocol"));
+    assertEquals(
+        "SASL_PLAINTEXT", SafeSettings.of(config(clear)).forAdmin().get("security.protocol"));
   }
 
   @Test

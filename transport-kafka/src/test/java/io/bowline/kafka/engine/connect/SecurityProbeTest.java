@@ -20,7 +20,7 @@ final class SecurityProbeTest {
       Thread closing = new Thread(() -> closeAll(router));
       closing.start();
       String host = "127.0.0.1:" + router.getLocalPort();
-      assertEquals(Optional.empty(), SecurityProbe.mismatch(host, "SSL"));
+      assertEquals(Optional.empty(), SecurityProbe.findProtocolMismatch(host, "SSL"));
     }
   }
 
@@ -36,7 +36,8 @@ final class SecurityProbeTest {
 
   @Test
   void theHelloNamesTheServer() throws Exception {
-    String hello = new String(SecurityProbe.hello("broker-1.example.org", 9092), ISO_8859_1);
+    String hello =
+        new String(SecurityProbe.createClientHello("broker-1.example.org", 9092), ISO_8859_1);
     assertTrue(hello.contains("broker-1.example.org"));
   }
 }

@@ -31,7 +31,8 @@ final class KafkaRecordsTest {
     headers.put("b", "ü");
     headers.put("a", "");
     ProducerRecord<byte[], byte[]> record =
-        KafkaRecords.record(new Outgoing("id", "orders", 3, "клю́ч", headers, bytes("body")));
+        KafkaRecords.toProducerRecord(
+            new Outgoing("id", "orders", 3, "клю́ч", headers, bytes("body")));
     assertEquals("orders", record.topic());
     assertEquals(3, record.partition());
     assertArrayEquals(bytes("клю́ч"), record.key());
@@ -43,15 +44,16 @@ final class KafkaRecordsTest {
 
   @Test
   void noKeyStaysNoKeyAndAnEmptyKeyStaysEmpty() {
-    assertNull(KafkaRecords.record(new Outgoing("id", "t", 0, null, Map.of(), bytes(""))).key());
-    assertNull(KafkaRecords.key(record(null, bytes(""), new RecordHeaders())));
-    assertEquals("", KafkaRecords.key(record(bytes(""), bytes(""), new RecordHeaders())));
+    assertNull(
+        KafkaRecords.toProducerRecord(new Outgoing("id", "t", 0, null, Map.of(), bytes(""))).key());
+    assertNull(KafkaRecords.decodeKey(record(null, bytes(""), new RecordHeaders())));
+    assertEquals("", KafkaRecords.decodeKey(record(bytes(""), bytes(""), new RecordHeaders())));
   }
 
   @Test
   void anEmptyBodyIsNoTombstone() {
     byte[] written =
-        KafkaRecords.record(new Outgoing("id", "t", 0, "k", Map.of(), bytes(""))).value();
+        KafkaRecords.toProducerRecord(new Outgoing("id", "t", 0, "k", Map.of(), bytes(""))).value();
     assertNotNull(written);
     assertEquals(0, written.length);
   }
@@ -64,19 +66,19 @@ final class KafkaRecordsTest {
   @Test
   void aKeyThatIsNotTextIsShownInHex() {
     byte[] number = {0, (byte) 0xff, 16};
-    assertEquals("0x00ff10", KafkaRecords.key(record(number, null, new RecordHeaders())));
+    assertEquals("0x00ff10", KafkaRecords.decodeKey(record(number, null, new RecordHeaders())));
   }
 
   @Test
   void aReplacementCharacterThatWasSentIsText() {
-    assertEquals("a\uFFFDb", KeyBytes.text(bytes("a\uFFFDb")));
+    assertEquals("a\uFFFDb", KeyBytes.toText(bytes("a\uFFFDb")));
   }
 
   @Test
   void ofAHeaderThatStandsTwiceTheLastIsShown() {
     Headers headers = new RecordHeaders();
     headers.add("x", bytes("1")).add("y", bytes("2")).add("x", bytes("3")).add("z", null);
-    Map<String, String> shown = KafkaRecords.headers(record(null, null, headers));
+    Map<String, String> shown = KafkaRecords.decodeHeaders(record(null, null, headers));
     assertEquals(Map.of("x", "3", "y", "2", "z", ""), shown);
     assertEquals(List.of("x", "y", "z"), new ArrayList<>(shown.keySet()));
     assertThrows(UnsupportedOperationException.class, () -> shown.put("a", "b"));

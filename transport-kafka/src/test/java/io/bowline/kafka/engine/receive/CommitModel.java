@@ -131,7 +131,7 @@ final class CommitModel {
     if (lane.ours && random.nextBoolean()) { // the client reports its next offset
       boolean last = lane.next == lane.offsets.size();
       long goesOn = last ? lane.end() : lane.offsets.get(lane.next);
-      held.nothingBefore(lane.number, new OffsetAndMetadata(goesOn));
+      held.advancePosition(lane.number, new OffsetAndMetadata(goesOn));
       lane.position = Math.max(lane.position, goesOn);
       note("go on at", lane, goesOn);
     }
@@ -150,7 +150,7 @@ final class CommitModel {
   }
 
   private boolean accepted(KafkaDelivery delivery) {
-    return held.isOurs(delivery) && delivery.settle() && held.succeeded(delivery);
+    return held.canSettle(delivery) && delivery.trySettle() && held.markAccepted(delivery);
   }
 
   private void accept(Lane lane, KafkaDelivery delivery) {

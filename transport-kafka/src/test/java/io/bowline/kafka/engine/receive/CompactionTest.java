@@ -32,22 +32,22 @@ final class CompactionTest {
   }
 
   private void begin() {
-    compaction.begin(now);
-    compaction.startsAt(0, offset);
+    compaction.resetAndReadPolicy(now);
+    compaction.setPosition(0, offset);
   }
 
   /** Fetches 10 records; returns whether the topic counts as compacted then. */
   private boolean fetch(long afterNanos, int holes) {
     now += afterNanos;
     offset += 10 + holes;
-    compaction.fetched(0, 10, offset, now);
-    return compaction.compacts();
+    compaction.onFetched(0, 10, offset, now);
+    return compaction.isCompacted();
   }
 
   @Test
   void aTopicWithoutHolesCostsOneRequest() {
     begin();
-    assertFalse(fetch(Compaction.REST_NANOS, 0));
+    assertFalse(fetch(Compaction.RECHECK_DELAY_NANOS, 0));
     assertEquals(1, requests);
   }
 
@@ -55,7 +55,7 @@ final class CompactionTest {
   void holesInEveryFetchCostOneRequestASecond() {
     begin();
     for (int i = 0; i < 100; i++) {
-      assertFalse(fetch(Compaction.VALID_NANOS / 10, 1));
+      assertFalse(fetch(Compaction.ANSWER_VALIDITY_NANOS / 10, 1));
     }
     assertEquals(1 + 10, requests);
   }
@@ -65,8 +65,8 @@ final class CompactionTest {
     policy = policy("compact");
     begin();
     policy = policy("delete");
-    assertTrue(fetch(Compaction.REST_NANOS, 1));
-    assertTrue(fetch(Compaction.REST_NANOS - 1, 0));
+    assertTrue(fetch(Compaction.RECHECK_DELAY_NANOS, 1));
+    assertTrue(fetch(Compaction.RECHECK_DELAY_NANOS - 1, 0));
     assertFalse(fetch(1, 0));
   }
 
@@ -84,7 +84,7 @@ final class CompactionTest {
     begin();
     assertFalse(fetch(0, 0));
     assertTrue(fetch(0, 1));
-    assertTrue(fetch(Compaction.REST_NANOS, 0));
+    assertTrue(fetch(Compaction.RECHECK_DELAY_NANOS, 0));
     assertEquals(1, requests);
   }
 }

@@ -21,20 +21,20 @@ final class FetchedLaneTest {
 
   private void takeForASecond(int bytesPerMillisecond) {
     for (int millis = 0; millis < 1_000; millis++) {
-      lane.rate.taken(bytesPerMillisecond, millis * MILLISECOND);
+      lane.drainRate.recordHandedOut(bytesPerMillisecond, millis * MILLISECOND);
     }
   }
 
   @Test
   void aLaneWhoseRecordsOutlastAFetchIsNotQuick() {
     takeForASecond(2_000);
-    assertFalse(lane.isQuick(1_000 * MILLISECOND));
+    assertFalse(lane.isDrainingQuickly(1_000 * MILLISECOND));
   }
 
   @Test
   void aLaneThatWouldRunDryIsQuickUntilItStalls() {
     takeForASecond(100_000);
-    assertTrue(lane.isQuick(1_000 * MILLISECOND));
-    assertFalse(lane.isQuick(1_100 * MILLISECOND));
+    assertTrue(lane.isDrainingQuickly(1_000 * MILLISECOND));
+    assertFalse(lane.isDrainingQuickly(1_100 * MILLISECOND));
   }
 }

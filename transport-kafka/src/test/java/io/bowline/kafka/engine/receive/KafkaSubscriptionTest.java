@@ -88,8 +88,8 @@ final class KafkaSubscriptionTest {
     return new KafkaSubscription(
         values -> next.next(),
         spec,
-        ReadAhead.atLeast(ReadAhead.FETCH_BYTES, 2),
-        new MemoryBudget().fixed(32 << 20),
+        ReadAhead.forGuaranteedBytes(ReadAhead.FETCH_BYTES, 2),
+        new MemoryBudget().fixedShare(32 << 20),
         listener,
         Duration.ofSeconds(1),
         watch,
@@ -105,7 +105,7 @@ final class KafkaSubscriptionTest {
 
   @BeforeEach
   void join() {
-    broker.commit = new OffsetAndMetadata(0, watch.commit(TOPIC));
+    broker.commit = new OffsetAndMetadata(0, watch.commitMetadata(TOPIC));
     member.start();
     consumer.updateBeginningOffsets(Map.of(LANE_0, 0L, LANE_1, 0L));
     consumer.schedulePollTask(() -> consumer.rebalance(List.of(LANE_0, LANE_1)));
@@ -126,7 +126,7 @@ final class KafkaSubscriptionTest {
   }
 
   private Map<TopicPartition, OffsetAndMetadata> offset(TopicPartition lane, long offset) {
-    return Map.of(lane, new OffsetAndMetadata(offset, watch.commit(watch.id())));
+    return Map.of(lane, new OffsetAndMetadata(offset, watch.commitMetadata(watch.id())));
   }
 
   @Test
@@ -501,7 +501,7 @@ final class KafkaSubscriptionTest {
     consumer.setPollException(
         new LogTruncationException(
             Map.of(LANE_0, 6L),
-            Map.of(LANE_0, new OffsetAndMetadata(4, watch.commit(watch.id())))));
+            Map.of(LANE_0, new OffsetAndMetadata(4, watch.commitMetadata(watch.id())))));
     subscription.poll(10, Duration.ZERO);
     subscription.poll(10, Duration.ZERO);
     assertEquals(0, consumer.position(LANE_0));
@@ -561,7 +561,7 @@ final class KafkaSubscriptionTest {
     assertEquals(List.of(), subscription.poll(10, SHORT));
     assertEquals(Map.of(), consumer.lastCommit);
     broker.failure = null;
-    broker.commit = new OffsetAndMetadata(7, watch.commit(TOPIC));
+    broker.commit = new OffsetAndMetadata(7, watch.commitMetadata(TOPIC));
     assertEquals("7", subscription.poll(10, PATIENCE).get(0).position());
   }
 
@@ -572,8 +572,8 @@ final class KafkaSubscriptionTest {
     Delivery old = subscription.poll(10, PATIENCE).get(0);
     broker.topic = Uuid.randomUuid();
     broker.commit = null;
-    for (int i = 0; i < TopicWatch.PROOF; i++) {
-      watch.answered(new TopicWatch.Seen(broker.topic, 2), null);
+    for (int i = 0; i < TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID; i++) {
+      watch.onLookupCompleted(new TopicWatch.Seen(broker.topic, 2), null);
     }
     second.schedulePollTask(() -> second.rebalance(List.of(LANE_0)));
     subscription.poll(10, Duration.ZERO);

@@ -23,9 +23,9 @@ final class OpenOffsetsTest {
     open.put(6, 1);
     open.put(9, 1);
     assertTrue(open.remove(6));
-    assertEquals(5, open.first());
+    assertEquals(5, open.lowestOffset());
     assertTrue(open.remove(5));
-    assertEquals(9, open.first());
+    assertEquals(9, open.lowestOffset());
     assertTrue(open.remove(9));
     assertTrue(open.isEmpty());
   }
@@ -68,10 +68,10 @@ final class OpenOffsetsTest {
       assertEquals(model.remove(any) != null, open.remove(any), name);
       assertEquals(model.isEmpty(), open.isEmpty(), name);
       if (!model.isEmpty()) {
-        assertEquals(model.firstKey(), open.first(), name);
+        assertEquals(model.firstKey(), open.lowestOffset(), name);
       }
     }
-    assertEquals(Map.copyOf(model), Map.copyOf(open.all()), name);
+    assertEquals(Map.copyOf(model), Map.copyOf(open.attemptsByOffset()), name);
   }
 
   private static long any(NavigableMap<Long, Integer> model, long offset, Random random) {

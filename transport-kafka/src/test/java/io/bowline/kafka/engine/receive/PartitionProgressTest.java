@@ -21,83 +21,83 @@ final class PartitionProgressTest {
 
   @Test
   void nothingIsCommittableBeforeSomethingSucceeded() {
-    assertEquals(OptionalLong.empty(), progress.committable());
-    progress.handedOut(5, 1);
-    assertEquals(OptionalLong.empty(), progress.committable());
+    assertEquals(OptionalLong.empty(), progress.committableOffset());
+    progress.markHandedOut(5, 1);
+    assertEquals(OptionalLong.empty(), progress.committableOffset());
   }
 
   @Test
   void theOldestOpenOffsetPinsTheCommit() {
-    progress.handedOut(5, 1);
-    progress.handedOut(6, 1);
-    progress.handedOut(7, 1);
-    assertTrue(progress.succeeded(1, 6));
-    assertEquals(OptionalLong.empty(), progress.committable());
-    assertTrue(progress.succeeded(1, 5));
-    assertEquals(OptionalLong.of(7), progress.committable());
+    progress.markHandedOut(5, 1);
+    progress.markHandedOut(6, 1);
+    progress.markHandedOut(7, 1);
+    assertTrue(progress.markAccepted(1, 6));
+    assertEquals(OptionalLong.empty(), progress.committableOffset());
+    assertTrue(progress.markAccepted(1, 5));
+    assertEquals(OptionalLong.of(7), progress.committableOffset());
   }
 
   @Test
   void holesAreSteppedOver() {
-    progress.handedOut(5, 1);
-    progress.handedOut(9, 1);
-    progress.succeeded(1, 5);
-    assertEquals(OptionalLong.of(9), progress.committable());
-    progress.succeeded(1, 9);
-    progress.nothingBefore(14);
-    assertEquals(OptionalLong.of(14), progress.committable());
+    progress.markHandedOut(5, 1);
+    progress.markHandedOut(9, 1);
+    progress.markAccepted(1, 5);
+    assertEquals(OptionalLong.of(9), progress.committableOffset());
+    progress.markAccepted(1, 9);
+    progress.advancePosition(14);
+    assertEquals(OptionalLong.of(14), progress.committableOffset());
   }
 
   @Test
   void aCommittedOffsetIsNotCommittableAgain() {
-    progress.handedOut(5, 1);
-    progress.succeeded(1, 5);
-    progress.committed(6);
-    assertEquals(OptionalLong.empty(), progress.committable());
+    progress.markHandedOut(5, 1);
+    progress.markAccepted(1, 5);
+    progress.markCommitted(6);
+    assertEquals(OptionalLong.empty(), progress.committableOffset());
   }
 
   @Test
   void anotherAssignmentsDeliveryDoesNotCount() {
-    progress.handedOut(5, 1);
-    assertFalse(progress.succeeded(0, 5));
-    assertEquals(OptionalLong.empty(), progress.committable());
+    progress.markHandedOut(5, 1);
+    assertFalse(progress.markAccepted(0, 5));
+    assertEquals(OptionalLong.empty(), progress.committableOffset());
     assertTrue(progress.isOpen(1, 5));
   }
 
   @Test
   void aDeliverySucceedsOnce() {
-    progress.handedOut(5, 1);
-    assertTrue(progress.succeeded(1, 5));
-    assertFalse(progress.succeeded(1, 5));
+    progress.markHandedOut(5, 1);
+    assertTrue(progress.markAccepted(1, 5));
+    assertFalse(progress.markAccepted(1, 5));
   }
 
   @Test
   void theCommitNeverFalls() {
-    progress.handedOut(5, 1);
-    progress.succeeded(1, 5);
-    progress.committed(6);
-    progress.handedOut(3, 1);
-    assertEquals(OptionalLong.empty(), progress.committable());
+    progress.markHandedOut(5, 1);
+    progress.markAccepted(1, 5);
+    progress.markCommitted(6);
+    progress.markHandedOut(3, 1);
+    assertEquals(OptionalLong.empty(), progress.committableOffset());
   }
 
   @Test
   void theSpanCountsFromTheOldestOpenOffset() {
     assertEquals(0, progress.span());
-    progress.handedOut(5, 1);
-    progress.handedOut(20, 1);
-    progress.succeeded(1, 20);
+    progress.markHandedOut(5, 1);
+    progress.markHandedOut(20, 1);
+    progress.markAccepted(1, 20);
     assertEquals(16, progress.span());
-    progress.succeeded(1, 5);
+    progress.markAccepted(1, 5);
     assertEquals(0, progress.span());
   }
 
   @Test
   void openOffsetsKeepTheirLastAttempt() {
-    progress.handedOut(5, 1);
-    progress.handedOut(6, 1);
-    progress.handedOut(5, 2);
-    progress.succeeded(1, 6);
-    assertEquals(Map.of(5L, 2), progress.open());
+    progress.markHandedOut(5, 1);
+    progress.markHandedOut(6, 1);
+    progress.markHandedOut(5, 2);
+    progress.markAccepted(1, 6);
+    assertEquals(Map.of(5L, 2), progress.openAttemptsByOffset());
   }
 
   @Test
@@ -134,7 +134,7 @@ final class PartitionProgressTest {
     void play() {
       for (int step = 0; step < 400; step++) {
         step();
-        progress.committable().ifPresent(this::check);
+        progress.committableOffset().ifPresent(this::check);
       }
       while (next < records.size()) {
         handOut();
@@ -153,7 +153,7 @@ final class PartitionProgressTest {
             succeed(open.get(random.nextInt(open.size())));
           }
         }
-        case 8 -> open.stream().findAny().ifPresent(offset -> progress.handedOut(offset, 2));
+        case 8 -> open.stream().findAny().ifPresent(offset -> progress.markHandedOut(offset, 2));
         case 9, 10 -> commit();
         default -> {
           if (random.nextInt(10) == 0) {
@@ -166,23 +166,23 @@ final class PartitionProgressTest {
     private void handOut() {
       if (next < records.size()) {
         long offset = records.get(next++);
-        progress.handedOut(offset, 1);
+        progress.markHandedOut(offset, 1);
         open.add(offset);
       }
     }
 
     private void succeed(Long offset) {
-      assertTrue(progress.succeeded(progress.generation(), offset), name);
+      assertTrue(progress.markAccepted(progress.generation(), offset), name);
       open.remove(offset);
       unprocessed.remove(offset);
     }
 
     private void commit() {
-      OptionalLong offset = progress.committable();
+      OptionalLong offset = progress.committableOffset();
       if (offset.isPresent()) {
         assertTrue(offset.getAsLong() > committed, () -> name + ": fell to " + offset);
         committed = offset.getAsLong();
-        progress.committed(committed);
+        progress.markCommitted(committed);
       }
     }
 
@@ -194,7 +194,7 @@ final class PartitionProgressTest {
     private void assignAnew() {
       PartitionProgress old = progress;
       progress = new PartitionProgress(old.generation() + 1);
-      open.forEach(offset -> assertFalse(progress.succeeded(old.generation(), offset), name));
+      open.forEach(offset -> assertFalse(progress.markAccepted(old.generation(), offset), name));
       open.clear();
       next = 0;
       while (next < records.size() && records.get(next) < committed) {

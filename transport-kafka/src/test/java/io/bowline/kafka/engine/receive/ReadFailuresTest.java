@@ -38,46 +38,46 @@ final class ReadFailuresTest {
 
   @Test
   void brokersThatDoNotAnswerAreReportedUnlessRecordsArrive() {
-    failures.advanced(0, 0);
-    watch.answered(null, new TimeoutException());
+    failures.onLaneAdvanced(0, 0);
+    watch.onLookupCompleted(null, new TimeoutException());
     assertEquals("", at(SECOND));
     assertTrue(at(5 * SECOND).startsWith("no broker of the cluster answers"));
-    watch.answered(new TopicWatch.Seen(TOPIC, 1), null);
+    watch.onLookupCompleted(new TopicWatch.Seen(TOPIC, 1), null);
     assertEquals("", at(6 * SECOND));
   }
 
   @Test
   void aDeletedTopicIsReported() {
-    watch.answered(null, new UnknownTopicOrPartitionException());
+    watch.onLookupCompleted(null, new UnknownTopicOrPartitionException());
     assertTrue(at(0).startsWith("the topic does not exist"));
   }
 
   @Test
   void aMemberThatCannotJoinIsReportedUntilItHas() {
-    failures.joining(0);
-    assertEquals("", at(ReadFailures.JOINING_NANOS - 1));
-    assertTrue(at(ReadFailures.JOINING_NANOS).contains("has not joined"));
-    failures.joined();
-    assertEquals("", at(ReadFailures.JOINING_NANOS));
+    failures.onJoinStarted(0);
+    assertEquals("", at(ReadFailures.JOIN_GRACE_NANOS - 1));
+    assertTrue(at(ReadFailures.JOIN_GRACE_NANOS).contains("has not joined"));
+    failures.onJoined();
+    assertEquals("", at(ReadFailures.JOIN_GRACE_NANOS));
   }
 
   @Test
   void lanesWithoutAPositionAreReportedTogetherUntilTheyHaveOne() {
     broker.failure = new TimeoutException("no coordinator");
-    positions.assigned(1, 0);
-    positions.assigned(2, 0);
-    positions.decide(0, lane -> false);
+    positions.onAssigned(1, 0);
+    positions.onAssigned(2, 0);
+    positions.resolveStarts(0, lane -> false);
     assertTrue(at(0).matches("lanes 1, 2: the look-up of the position fails.*no coordinator.*"));
     broker.failure = null;
-    positions.decide(SECOND, lane -> false);
+    positions.resolveStarts(SECOND, lane -> false);
     assertEquals("", at(SECOND));
   }
 
   @Test
   void pollsThatKeepFailingAreReportedAndASingleOneIsNot() {
-    polls.failed(new KafkaException("odd"), 0);
+    polls.recordGeneralFailure(new KafkaException("odd"), 0);
     assertEquals("", at(0));
-    polls.failed(new KafkaException("odd"), SECOND);
+    polls.recordGeneralFailure(new KafkaException("odd"), SECOND);
     assertTrue(at(SECOND).contains("odd"));
     assertEquals("", at(3 * SECOND));
   }
@@ -85,35 +85,37 @@ final class ReadFailuresTest {
   @Test
   void aFailedLaneRestsLongerEachTimeAndIsReportedUntilItNoLongerFails() {
     KafkaException seen = new KafkaException("Error when fetching offset 4 for partition t-0");
-    assertEquals(OptionalInt.of(0), polls.laneOf(seen, lane -> true));
-    polls.failed(0, 4, seen, 0);
-    assertFalse(polls.rests(1, 0));
-    assertFalse(polls.rests(0, SECOND));
-    polls.failed(0, 4, seen, SECOND);
-    assertTrue(polls.rests(0, 2 * SECOND));
+    assertEquals(OptionalInt.of(0), polls.findFailedLane(seen, lane -> true));
+    polls.recordLaneFailure(0, 4, seen, 0);
+    assertFalse(polls.isBackingOff(1, 0));
+    assertFalse(polls.isBackingOff(0, SECOND));
+    polls.recordLaneFailure(0, 4, seen, SECOND);
+    assertTrue(polls.isBackingOff(0, 2 * SECOND));
     assertTrue(at(3 * SECOND).startsWith("lane 0: reading from offset 4 fails"));
-    assertEquals("", at(3 * SECOND + FailedPolls.OVER_NANOS));
+    assertEquals("", at(3 * SECOND + FailedPolls.FAILURE_EXPIRY_NANOS));
   }
 
   @Test
   void anErrorIsTheCauseOfTheNextExceptionThatNamesALane() {
-    polls.failed(new UnsatisfiedLinkError("no snappyjava"), 0);
-    polls.failed(0, 4, new KafkaException("Exception when fetching the next record from t-0."), 0);
+    polls.recordGeneralFailure(new UnsatisfiedLinkError("no snappyjava"), 0);
+    polls.recordLaneFailure(
+        0, 4, new KafkaException("Exception when fetching the next record from t-0."), 0);
     assertTrue(at(0).matches("lane 0: .*no snappyjava.*java.io.tmpdir.*"), at(0));
   }
 
   @Test
   void theLaneOfAnErrorIsFoundByReadingEachAlone() {
     Error seen = new UnsatisfiedLinkError("no snappyjava");
-    assertEquals(OptionalInt.empty(), polls.laneOf(seen, lane -> true));
-    polls.search(List.of(0, 1, 2), 0);
-    long now = FailedPolls.FIRST_TURN_NANOS;
-    assertEquals(OptionalInt.of(1), polls.laneOf(seen, lane -> !polls.rests(lane, now)));
-    polls.failed(1, 0, seen, now);
-    assertFalse(polls.rests(2, now), "the search continues");
-    assertFalse(polls.rests(0, 2 * now), "the search is over");
-    assertEquals(OptionalInt.of(1), polls.laneOf(seen, lane -> true));
-    polls.search(List.of(1, 2), 2 * now);
-    assertTrue(polls.rests(1, 2 * now), "a known failure would end each search");
+    assertEquals(OptionalInt.empty(), polls.findFailedLane(seen, lane -> true));
+    polls.startSearch(List.of(0, 1, 2), 0);
+    long now = FailedPolls.FIRST_PROBE_NANOS;
+    assertEquals(
+        OptionalInt.of(1), polls.findFailedLane(seen, lane -> !polls.isBackingOff(lane, now)));
+    polls.recordLaneFailure(1, 0, seen, now);
+    assertFalse(polls.isBackingOff(2, now), "the search continues");
+    assertFalse(polls.isBackingOff(0, 2 * now), "the search is over");
+    assertEquals(OptionalInt.of(1), polls.findFailedLane(seen, lane -> true));
+    polls.startSearch(List.of(1, 2), 2 * now);
+    assertTrue(polls.isBackingOff(1, 2 * now), "a known failure would end each search");
   }
 }

@@ -26,8 +26,8 @@ final class ReadPositionsTest {
     consumer.addRecord(new ConsumerRecord<>("orders", 0, 0, null, new byte[0]));
     consumer.addRecord(new ConsumerRecord<>("orders", 0, 4, null, new byte[0]));
     ConsumerRecords<byte[], byte[]> records = consumer.poll(Duration.ZERO);
-    assertEquals(Map.of(READ, 5L, EMPTY, 7L), offsets(ReadPositions.ask(consumer)));
-    assertEquals(5, offsets(ReadPositions.after(records, consumer)).get(READ));
+    assertEquals(Map.of(READ, 5L, EMPTY, 7L), offsets(ReadPositions.readFromClient(consumer)));
+    assertEquals(5, offsets(ReadPositions.afterPoll(records, consumer)).get(READ));
   }
 
   private static Map<TopicPartition, Long> offsets(Map<TopicPartition, OffsetAndMetadata> of) {

@@ -31,7 +31,7 @@ final class SilentLanesTest {
     Map<Integer, String> reasons = Map.of();
     for (int i = 0; i < seconds; i++) {
       now += TimeUnit.SECONDS.toNanos(1);
-      reasons = silent.check(positions, now);
+      reasons = silent.findUnreadableLanes(positions, now);
     }
     return reasons;
   }

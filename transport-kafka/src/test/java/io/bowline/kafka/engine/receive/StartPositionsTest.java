@@ -31,25 +31,25 @@ final class StartPositionsTest {
   private long now;
 
   private List<Start> next() {
-    now += TopicWatch.DOUBT_NANOS;
-    return positions.decide(now, lane -> false);
+    now += TopicWatch.RECHECK_INTERVAL_NANOS;
+    return positions.resolveStarts(now, lane -> false);
   }
 
   private void createAgain() {
     broker.topic = NEW;
-    for (int i = 0; i < TopicWatch.PROOF; i++) {
-      watch.answered(new TopicWatch.Seen(NEW, 2), null);
+    for (int i = 0; i < TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID; i++) {
+      watch.onLookupCompleted(new TopicWatch.Seen(NEW, 2), null);
     }
   }
 
   @Test
   void aMemberThatHasNotNoticedTheNewTopicDoesNotDiscardItsCommits() {
-    OffsetAndMetadata commit = new OffsetAndMetadata(7, watch.commit(NEW));
+    OffsetAndMetadata commit = new OffsetAndMetadata(7, watch.commitMetadata(NEW));
     broker.commit = commit;
-    positions.assigned(0, now);
+    positions.onAssigned(0, now);
     assertEquals(List.of(), next(), "a broker that lags");
     broker.topic = NEW;
-    for (int i = 0; i < 2 * TopicWatch.PROOF; i++) {
+    for (int i = 0; i < 2 * TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID; i++) {
       assertEquals(List.of(), next());
     }
     createAgain();
@@ -61,7 +61,7 @@ final class StartPositionsTest {
     OffsetAndMetadata commit = new OffsetAndMetadata(7, Optional.of(5), "");
     broker.commit = commit;
     broker.leaderEpoch = 4;
-    positions.assigned(0, now);
+    positions.onAssigned(0, now);
     assertEquals(List.of(), next());
     broker.leaderEpoch = 5;
     assertEquals(List.of(new Start(0, commit, Kind.COMMITTED, null)), next());
@@ -84,14 +84,14 @@ final class StartPositionsTest {
   }
 
   private long incidentAt(long position) {
-    positions.rejected(0, position, now);
+    positions.onOffsetRejected(0, position, now);
     return Objects.requireNonNull(next().get(0).loss()).incident();
   }
 
   @Test
   void aGroupThatMayNotBeReadEndsTheWaiting() {
     broker.failure = GroupAuthorizationException.forGroupId("g");
-    positions.assigned(0, now);
+    positions.onAssigned(0, now);
     assertThrows(GroupAuthorizationException.class, this::next);
   }
 }

@@ -31,15 +31,15 @@ final class TopicWatchTest {
 
   private void answer(Uuid id, int times) {
     for (int i = 0; i < times; i++) {
-      watch.answered(new TopicWatch.Seen(id, 2), null);
+      watch.onLookupCompleted(new TopicWatch.Seen(id, 2), null);
     }
   }
 
   @Test
   void aLaggingBrokerDoesNotBringADeletedTopicBack() {
-    answer(SECOND, TopicWatch.PROOF);
+    answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID);
     for (int round = 0; round < 3; round++) {
-      answer(FIRST, TopicWatch.PROOF_OF_RETURN - 1);
+      answer(FIRST, TopicWatch.ANSWERS_TO_CONFIRM_OLD_ID - 1);
       assertEquals(SECOND, watch.id());
       answer(SECOND, 1);
     }
@@ -48,7 +48,7 @@ final class TopicWatchTest {
   @Test
   void singleAnswersOfALaggingBrokerChangeNothing() {
     for (int round = 0; round < 3; round++) {
-      answer(SECOND, TopicWatch.PROOF - 1);
+      answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID - 1);
       assertEquals(FIRST, watch.id());
       answer(FIRST, 1);
     }
@@ -57,48 +57,48 @@ final class TopicWatchTest {
 
   @Test
   void theTrueIdReturnsAfterABrokerLaggedForLong() {
-    answer(SECOND, TopicWatch.PROOF);
-    answer(FIRST, TopicWatch.PROOF_OF_RETURN);
+    answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID);
+    answer(FIRST, TopicWatch.ANSWERS_TO_CONFIRM_OLD_ID);
     assertEquals(FIRST, watch.id());
   }
 
   @Test
   void aDeletionConcernsTheLanesOfTheDeletedTopic() {
     answer(FIRST, 1);
-    answer(SECOND, TopicWatch.PROOF);
+    answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID);
     assertTrue(watch.sawDeletionOf(1));
     assertFalse(watch.sawDeletionOf(2));
   }
 
   @Test
   void aLaggingFirstAnswerIsNoDeletion() {
-    answer(SECOND, TopicWatch.PROOF);
+    answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID);
     assertEquals(SECOND, watch.id());
     assertFalse(watch.sawDeletionOf(0));
   }
 
   @Test
   void aBrokerWithoutIdsChangesNothing() {
-    answer(Uuid.ZERO_UUID, TopicWatch.PROOF_OF_RETURN);
+    answer(Uuid.ZERO_UUID, TopicWatch.ANSWERS_TO_CONFIRM_OLD_ID);
     assertEquals(FIRST, watch.id());
   }
 
   @Test
   void onlyCommitsForAnotherTopicOfTheSameClusterAreOfAnother() {
-    assertTrue(watch.isOfAnother(committed(watch.commit(SECOND))));
-    assertFalse(watch.isOfAnother(committed(watch.commit(FIRST))));
-    assertFalse(watch.isOfAnother(committed(watch.commit(Uuid.ZERO_UUID))));
-    assertFalse(watch.isOfAnother(committed("")));
-    String copied = watch.commit(SECOND).replace("@cluster", "@mirrored");
-    assertFalse(watch.isOfAnother(committed(copied)), "copied from another cluster");
-    assertFalse(watch(Uuid.ZERO_UUID).isOfAnother(committed(watch.commit(FIRST))));
+    assertTrue(watch.isForDeletedTopic(committed(watch.commitMetadata(SECOND))));
+    assertFalse(watch.isForDeletedTopic(committed(watch.commitMetadata(FIRST))));
+    assertFalse(watch.isForDeletedTopic(committed(watch.commitMetadata(Uuid.ZERO_UUID))));
+    assertFalse(watch.isForDeletedTopic(committed("")));
+    String copied = watch.commitMetadata(SECOND).replace("@cluster", "@mirrored");
+    assertFalse(watch.isForDeletedTopic(committed(copied)), "copied from another cluster");
+    assertFalse(watch(Uuid.ZERO_UUID).isForDeletedTopic(committed(watch.commitMetadata(FIRST))));
   }
 
   @Test
   void aMissingTopicIsAnAnswerOfTheBroker() {
-    watch.answered(null, new TimeoutException("no answer"));
+    watch.onLookupCompleted(null, new TimeoutException("no answer"));
     assertEquals(1, state.away().size());
-    watch.answered(null, new UnknownTopicOrPartitionException("deleted"));
+    watch.onLookupCompleted(null, new UnknownTopicOrPartitionException("deleted"));
     assertEquals(0, state.away().size());
   }
 }

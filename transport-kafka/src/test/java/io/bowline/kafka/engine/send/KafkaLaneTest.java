@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 /** Lanes that are slow, offline or refused, beside healthy ones. The setup skips the time. */
 final class KafkaLaneTest {
   private static final Duration CONFIRM = Duration.ofHours(1);
-  private static final Duration MOST_OF_IT = Duration.ofMinutes(40);
+  private static final Duration MAX_OF_IT = Duration.ofMinutes(40);
 
   private final SenderFixture fixture = new SenderFixture(CONFIRM, LoginWatch.NONE);
 
@@ -43,7 +43,7 @@ final class KafkaLaneTest {
     List<CompletableFuture<Receipt>> sends =
         List.of(fixture.send("a"), fixture.send("b"), fixture.send("c"));
     for (CompletableFuture<Receipt> send : sends) {
-      fixture.pass(MOST_OF_IT);
+      fixture.pass(MAX_OF_IT);
       assertTrue(fixture.producer().completeNext());
       assertFalse(send.isCompletedExceptionally());
     }
@@ -56,9 +56,9 @@ final class KafkaLaneTest {
     var unused = fixture.send("b", 1);
     fixture.pass(Duration.ofMillis(1));
     CompletableFuture<Receipt> behind = fixture.send("c", 2);
-    fixture.pass(MOST_OF_IT);
+    fixture.pass(MAX_OF_IT);
     fixture.producer().confirm('b');
-    fixture.pass(MOST_OF_IT);
+    fixture.pass(MAX_OF_IT);
     assertEquals(Verdict.UNKNOWN, failure(passedOver).verdict());
     assertFalse(behind.isDone());
   }
@@ -100,7 +100,7 @@ final class KafkaLaneTest {
     var unused = fixture.send("a");
     fixture.passDeadlines();
     ScriptedProducer old = fixture.producer();
-    fixture.pass(CONFIRM.multipliedBy(KafkaSender.MOST_STALLED_TIMEOUTS).minusMinutes(1));
+    fixture.pass(CONFIRM.multipliedBy(KafkaSender.MAX_STALLED_TIMEOUTS).minusMinutes(1));
     CompletableFuture<Receipt> healthy = fixture.send("h", 1);
     fixture.pass(Duration.ofMinutes(2));
     assertEquals(Verdict.NOT_STORED, failure(fixture.send("i", 1)).verdict());
@@ -118,9 +118,9 @@ final class KafkaLaneTest {
     silence.completeExceptionally(new TimeoutException("2 s"));
     try (SenderFixture away = new SenderFixture(CONFIRM, new LoginWatch(() -> silence))) {
       CompletableFuture<Receipt> send = away.send("a");
-      away.pass(MOST_OF_IT);
+      away.pass(MAX_OF_IT);
       assertFalse(away.producer().closed());
-      away.pass(MOST_OF_IT);
+      away.pass(MAX_OF_IT);
       assertEquals(Verdict.UNKNOWN, failure(send).verdict());
       await(away.producer()::closed);
     }

@@ -49,16 +49,16 @@ final class KafkaSendersTest {
             opened.put(producer, settings);
             return producer;
           });
-  private final Supplier<Producer<byte[], byte[]>> large = producers.large();
+  private final Supplier<Producer<byte[], byte[]>> large = producers.largeBatchOpener();
   private final AtomicLong now = new AtomicLong();
   private final KafkaSenders senders =
       new KafkaSenders(
           events -> createPair(large),
-          events -> createPair(producers.large()),
+          events -> createPair(producers.largeBatchOpener()),
           new RunSenders(
               (number, largeBatches) ->
                   new KafkaSender(
-                      producers.runs(number, largeBatches),
+                      producers.runProducerOpener(number, largeBatches),
                       config,
                       LoginWatch.NONE,
                       topic -> {},
@@ -70,7 +70,12 @@ final class KafkaSendersTest {
   private SenderPair createPair(Supplier<Producer<byte[], byte[]>> ofLarge) {
     return new SenderPair(
         new KafkaSender(
-            producers::usual, config, LoginWatch.NONE, topic -> {}, null, System::nanoTime),
+            producers::openWithDefaultBatches,
+            config,
+            LoginWatch.NONE,
+            topic -> {},
+            null,
+            System::nanoTime),
         new KafkaSender(ofLarge, config, LoginWatch.NONE, topic -> {}, null, now::get),
         topic -> !topic.equals("limited"));
   }
@@ -82,7 +87,7 @@ final class KafkaSendersTest {
 
   private Object batchSize(String topic, int lane) {
     Outgoing message = new Outgoing("m", topic, lane, "k", Map.of(), new byte[1]);
-    var unused = senders.of(message).send(message);
+    var unused = senders.senderFor(message).send(message);
     return confirmedBy().getOrDefault("batch.size", USUAL);
   }
 
@@ -97,10 +102,10 @@ final class KafkaSendersTest {
 
   @Test
   void onlyLanesThatFitTheBufferAndTheirTopicGetThem() {
-    senders.warm("wide", 500);
-    senders.warm("limited", 1);
-    senders.warm("orders", LargeBatches.MOST_LANES);
-    senders.warm("late", 1);
+    senders.preloadPartitions("wide", 500);
+    senders.preloadPartitions("limited", 1);
+    senders.preloadPartitions("orders", LargeBatches.MAX_LANES);
+    senders.preloadPartitions("late", 1);
     assertEquals(
         List.of(USUAL, USUAL, LARGE, USUAL),
         Stream.of("wide", "limited", "orders", "late").map(topic -> batchSize(topic, 0)).toList());
@@ -112,11 +117,11 @@ final class KafkaSendersTest {
   @Test
   void aRelayLoadsPartitionsThatAnotherHasOnlyBegunToLoad() {
     Thread.currentThread().interrupt(); // stops the first relay after its choice of a sender
-    senders.warmForRelays("orders", 8);
+    senders.preloadForRelays("orders", 8);
     assertTrue(Thread.interrupted());
     assertEquals(0, opened.size());
 
-    senders.warmForRelays("orders", 8);
+    senders.preloadForRelays("orders", 8);
 
     assertEquals(1, opened.size());
   }
@@ -181,11 +186,11 @@ final class KafkaSendersTest {
   @Test
   void aLaneNeverChangesItsProducer() {
     assertEquals(USUAL, batchSize("early", 0));
-    senders.warm("early", 8);
+    senders.preloadPartitions("early", 8);
     assertEquals(USUAL, batchSize("early", 0));
 
-    senders.warm("orders", 8);
-    senders.warm("orders", 512);
+    senders.preloadPartitions("orders", 8);
+    senders.preloadPartitions("orders", 512);
     assertEquals(LARGE, batchSize("orders", 7));
     assertEquals(USUAL, batchSize("orders", 8));
   }
@@ -193,16 +198,16 @@ final class KafkaSendersTest {
   @Test
   void theSuccessorOfAProducerWhoseBatchesWereTooLargeHasSmallOnes() {
     ((ScriptedProducer) large.get()).splits = 1;
-    senders.warm("orders", 8);
+    senders.preloadPartitions("orders", 8);
     assertEquals(USUAL, batchSize("orders", 0));
   }
 
   @Test
   void largeBatchesAreGivenUpOnlyIfTheirRequestsTimeOut() {
-    senders.warm("orders", 8);
+    senders.preloadPartitions("orders", 8);
     ScriptedProducer first = opened.keySet().iterator().next();
     Outgoing message = new Outgoing("m", "orders", 0, "k", Map.of(), new byte[1]);
-    KafkaSender sender = senders.of(message);
+    KafkaSender sender = senders.senderFor(message);
     var unused = sender.send(message);
     now.addAndGet(config.confirmTimeout().toNanos());
     first.retries = 3; // as for a partition with too few replicas
@@ -220,7 +225,7 @@ final class KafkaSendersTest {
   @Test
   void runsHaveAProducerForEachBrokerWithOneRequestInFlight() {
     for (String topic : List.of("orders", "payments", "limited")) {
-      senders.warm(topic, 2);
+      senders.preloadPartitions(topic, 2);
       senders.prepareRuns(topic, 0);
     }
     senders.prepareRuns("orders", 1);
@@ -237,7 +242,7 @@ final class KafkaSendersTest {
   @Test
   void largeBatchesGoToTheLanesOfABrokerThatHaveARunNow() {
     for (int i = 0; i < 40; i++) {
-      senders.warm("topic" + i, 2);
+      senders.preloadPartitions("topic" + i, 2);
       senders.prepareRuns("topic" + i, 0);
       assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic" + i, 0).get(2), "topic" + i);
     }
@@ -270,15 +275,15 @@ final class KafkaSendersTest {
   /** The client may still have that message, which a run on another producer could pass. */
   @Test
   void aLaneKeepsItsPlaceAfterAFailedMessage() {
-    for (int i = 0; i <= LargeBatches.MOST_LANES; i++) {
-      senders.warm("topic" + i, 2);
+    for (int i = 0; i <= LargeBatches.MAX_LANES; i++) {
+      senders.preloadPartitions("topic" + i, 2);
       senders.prepareRuns("topic" + i, 0);
     }
     handOverInRun("topic0", 0);
     ScriptedProducer first = producer("shop-outbox-1");
     SenderFixture.await(() -> first.errorNext(new NotEnoughReplicasException("on purpose")));
 
-    for (int i = 1; i <= LargeBatches.MOST_LANES; i++) {
+    for (int i = 1; i <= LargeBatches.MAX_LANES; i++) {
       handOverInRun("topic" + i, 0);
     }
     SenderFixture.await(producer("shop-outbox-2")::completeNext);
@@ -286,7 +291,7 @@ final class KafkaSendersTest {
 
   @Test
   void halfOfTheBufferForLargeBatchesIsLeftToLanesThatHaveNothingInIt() {
-    senders.warm("orders", 2);
+    senders.preloadPartitions("orders", 2);
     assertEquals(LARGE, batchSize("orders", 0));
     ScriptedProducer producer = opened.keySet().iterator().next();
     producer.roomInBuffer = 490;
@@ -295,7 +300,7 @@ final class KafkaSendersTest {
       body[0] = (byte) ('a' + lane);
       Outgoing message = new Outgoing("m", "orders", lane, "k", Map.of(), body);
       for (int i = 0; i < 100; i++) {
-        var unused = senders.of(message).send(message);
+        var unused = senders.senderFor(message).send(message);
       }
     }
     assertEquals("a".repeat(7) + "b", producer.sent().substring(1));

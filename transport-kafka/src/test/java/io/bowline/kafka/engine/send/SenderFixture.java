@@ -48,7 +48,7 @@ public final class SenderFixture implements BrokerEvents, AutoCloseable {
             unreachable::add,
             null,
             () -> System.nanoTime() + skipped.get());
-    sender.warm("orders"); // opens the first producer
+    sender.preloadPartitions("orders"); // opens the first producer
   }
 
   public SenderFixture() {

@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
 public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
 
-  private final EnsuredGroups ensured = new EnsuredGroups();
+  private final EnsuredGroups ensuredGroups = new EnsuredGroups();
   private final RabbitTopics topics;
   private final GroupQueues groups;
   private final RabbitAudit audit;
@@ -73,12 +73,13 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
 
   @Override
   public Provisioning provide(TopicSpec spec, TopicStorage storage, Mode mode) {
-    RabbitNames.checkNew(spec.topic());
-    RabbitNames.check(spec.topic(), "");
-    spec.groups().forEach(group -> RabbitNames.check(spec.topic(), group));
-    topics.forget(spec.topic());
+    RabbitNames.requireUnreservedTopic(spec.topic());
+    RabbitNames.requireValidNames(spec.topic(), "");
+    spec.groups().forEach(group -> RabbitNames.requireValidNames(spec.topic(), group));
+    topics.evictFromCache(spec.topic());
     Provisioned topic =
-        topics.ask("ensure topic " + spec.topic(), channels -> provided(channels, spec, mode));
+        topics.withChannel(
+            "ensure topic " + spec.topic(), channels -> provideTopic(channels, spec, mode));
     List<Part> parts = new ArrayList<>(topic.parts());
     storage
         .retention()
@@ -92,7 +93,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
                             + " setting")));
     if (topic.kind().lanes() == spec.lanes()) {
       if (mode == Mode.MAKE) {
-        storage.replicas().ifPresent(count -> groups.replicate(spec.topic(), count));
+        storage.replicas().ifPresent(count -> groups.setReplicas(spec.topic(), count));
       }
       if (spec.groups().isEmpty()) {
         storage
@@ -106,11 +107,11 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
                             "no queue to apply them to: name the groups")));
       }
       for (String group : spec.groups()) {
-        parts.addAll(provided(spec.topic(), group, topic, storage, mode));
+        parts.addAll(provideGroup(spec.topic(), group, topic, storage, mode));
       }
     }
     if (mode == Mode.MAKE) {
-      ensured.add(spec);
+      ensuredGroups.add(spec);
     }
     if (topic.isNew() && spec.groups().isEmpty()) {
       log.warn(
@@ -130,31 +131,34 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     for (String group : spec.groups()) {
       IntStream.range(0, spec.lanes())
           .forEach(lane -> queues.add(RabbitNames.queue(topic, group, lane)));
-      queues.add(RabbitNames.members(topic, group));
-      exchanges.add(RabbitNames.existed(topic, group)); // its other markers end with its queues
+      queues.add(RabbitNames.membersQueue(topic, group));
+      exchanges.add(
+          RabbitNames.replayExistedMarker(topic, group)); // its other markers end with its queues
     }
     IntStream.range(0, spec.lanes())
-        .forEach(lane -> exchanges.add(RabbitNames.marker(topic, lane)));
-    exchanges.add(RabbitNames.claim(topic));
-    topics.ask(
+        .forEach(lane -> exchanges.add(RabbitNames.laneMarker(topic, lane)));
+    exchanges.add(RabbitNames.claimExchange(topic));
+    topics.withChannel(
         "delete topic " + topic,
         channels -> {
-          queues.forEach(name -> channels.run("delete queue " + name, on -> on.queueDelete(name)));
+          queues.forEach(
+              name -> channels.runRequest("delete queue " + name, on -> on.queueDelete(name)));
           exchanges.forEach(
-              name -> channels.run("delete exchange " + name, on -> on.exchangeDelete(name)));
+              name ->
+                  channels.runRequest("delete exchange " + name, on -> on.exchangeDelete(name)));
           return true;
         });
-    topics.forget(topic);
+    topics.evictFromCache(topic);
   }
 
   @Override
   public boolean newGroupMayTakeUnrouted(String topic) {
-    return !topics.find(topic).ours()
-        && Set.of(ExchangeType.TOPIC, ExchangeType.UNREAD).contains(topics.findType(topic));
+    return !topics.findTopic(topic).createdByBowline()
+        && Set.of(ExchangeType.TOPIC, ExchangeType.UNREAD).contains(topics.loadExchangeType(topic));
   }
 
-  public EnsuredGroups ensured() {
-    return ensured;
+  public EnsuredGroups ensuredGroups() {
+    return ensuredGroups;
   }
 
   @Override
@@ -167,23 +171,25 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
             + " lanes, create a new topic, and switch the consumers after the old one is drained");
   }
 
-  private List<Part> provided(
+  private List<Part> provideGroup(
       String topic, String group, Provisioned of, TopicStorage storage, Mode mode) {
-    Optional<NamedQueue> named = mapping.ofGroup(topic, group).map(NamedQueue::new);
+    Optional<NamedQueue> named = mapping.queueOfGroup(topic, group).map(NamedQueue::new);
     Provided queues =
         named.isPresent()
             ? new Provided(
-                List.of(topics.ask("look for the queue of group " + group, named.get()::require)),
+                List.of(
+                    topics.withChannel(
+                        "look for the queue of group " + group, named.get()::requireExists)),
                 List.of())
-            : groups.provide(topic, group, of.kind(), mode, of.isNew());
+            : groups.provideQueues(topic, group, of.kind(), mode, of.isNew());
     List<Part> parts = new ArrayList<>(queues.parts());
     String what = "declared replicas of topic %s for group %s".formatted(topic, group);
-    storage.replicas().ifPresent(count -> parts.add(replicas(what, count, queues)));
+    storage.replicas().ifPresent(count -> parts.add(compareReplicas(what, count, queues)));
     return parts;
   }
 
   /** Compares the declared replicas of the queues with the requested number. More are accepted. */
-  private static Part replicas(String what, int wanted, Provided queues) {
+  private static Part compareReplicas(String what, int wanted, Provided queues) {
     if (queues.kinds().isEmpty()) {
       return Part.compared(what, "" + wanted, "a named queue, which is used as it is");
     }
@@ -202,18 +208,18 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     }
   }
 
-  private Provisioned provided(Channels channels, TopicSpec spec, Mode mode) {
-    Optional<NamedQueue> named = mapping.ofTopic(spec.topic()).map(NamedQueue::new);
+  private Provisioned provideTopic(Channels channels, TopicSpec spec, Mode mode) {
+    Optional<NamedQueue> named = mapping.queueOfTopic(spec.topic()).map(NamedQueue::new);
     if (named.isPresent()) {
-      return new Provisioned(new Topic(1, false), List.of(named.get().require(channels)));
+      return new Provisioned(new Topic(1, false), List.of(named.get().requireExists(channels)));
     }
-    boolean there = topics.exists(channels, spec.topic());
+    boolean there = topics.exchangeExists(channels, spec.topic());
     if (mode == Mode.MAKE) {
-      make(channels, spec);
+      createTopic(channels, spec);
     }
     Topic kind =
         there || mode == Mode.MAKE
-            ? topics.read(channels, spec.topic())
+            ? topics.readTopic(channels, spec.topic())
             : new Topic(spec.lanes(), true);
     String what = "topic " + spec.topic();
     String wanted = Plural.of(spec.lanes(), "lane");
@@ -231,20 +237,20 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
 
   @Override
   public List<String> topics() {
-    return listed("The topics", audit.topics());
+    return requireListing("The topics", audit.topics());
   }
 
   /** A foreign queue that is bound to the topic counts as a group. */
   @Override
   public List<String> groups(String topic) {
-    return listed("The groups of topic " + topic, audit.queueNames(topic)).stream()
+    return requireListing("The groups of topic " + topic, audit.queueNames(topic)).stream()
         .map(queue -> mapping.groupOf(topic, queue).orElse(RabbitNames.groupOf(topic, queue)))
         .distinct()
         .sorted()
         .toList();
   }
 
-  private static <T> List<T> listed(String what, Fact<List<T>> found) {
+  private static <T> List<T> requireListing(String what, Fact<List<T>> found) {
     return found
         .value()
         .orElseThrow(
@@ -263,8 +269,8 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   /** Whether a queue of the group has a consumer. */
   @Override
   public boolean holdsUncounted(String topic, String group) {
-    List<String> queues = queues(topic, group);
-    return topics.ask(
+    List<String> queues = queueNames(topic, group);
+    return topics.withChannel(
         "count the consumers of topic " + topic + " in group " + group,
         channels -> {
           AtomicLong consumers = new AtomicLong();
@@ -284,14 +290,14 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
    */
   @Override
   public Backlog backlog(String topic, String group) {
-    List<String> queues = queues(topic, group);
+    List<String> queues = queueNames(topic, group);
     Map<Integer, Long> ready =
-        topics.ask(
+        topics.withChannel(
             "count what is left of topic " + topic + " for group " + group,
             channels -> {
               Map<Integer, Long> counted = new HashMap<>();
               for (int lane = 0; lane < queues.size(); lane++) {
-                counted.put(lane, ready(channels, queues.get(lane)));
+                counted.put(lane, countReadyMessages(channels, queues.get(lane)));
               }
               return counted;
             });
@@ -299,14 +305,15 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   }
 
   /** The queues of a group, by lane. */
-  private List<String> queues(String topic, String group) {
-    Optional<String> named = mapping.ofGroup(topic, group);
+  private List<String> queueNames(String topic, String group) {
+    Optional<String> named = mapping.queueOfGroup(topic, group);
     if (named.isPresent()) {
-      topics.ask("look for the queue of group " + group, new NamedQueue(named.get())::require);
+      topics.withChannel(
+          "look for the queue of group " + group, new NamedQueue(named.get())::requireExists);
       return List.of(named.get());
     }
-    RabbitNames.check(topic, group);
-    return IntStream.range(0, topics.find(topic).lanes())
+    RabbitNames.requireValidNames(topic, group);
+    return IntStream.range(0, topics.findTopic(topic).lanes())
         .mapToObj(lane -> RabbitNames.queue(topic, group, lane))
         .toList();
   }
@@ -323,11 +330,11 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
 
   @Override
   public Map<String, String> versions() {
-    return topics.ask(
+    return topics.withChannel(
         "read the version",
         channels -> {
           Map<String, String> found = new HashMap<>();
-          channels.run(
+          channels.runRequest(
               "read the version",
               on ->
                   found.put(
@@ -339,10 +346,10 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
 
   @Override
   public TopicAudit audit(String topic) {
-    return audit.of(topic);
+    return audit.auditTopic(topic);
   }
 
-  private static long ready(Channels channels, String queue) {
+  private static long countReadyMessages(Channels channels, String queue) {
     AtomicLong messages = new AtomicLong();
     String what = "count the messages of queue " + queue;
     if (!channels.exists(what, channel -> messages.set(channel.messageCount(queue)))) {
@@ -356,36 +363,38 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     return messages.get();
   }
 
-  private void make(Channels channels, TopicSpec spec) {
+  private void createTopic(Channels channels, TopicSpec spec) {
     String topic = spec.topic();
-    if (topics.exists(channels, topic) && !topics.exists(channels, RabbitNames.claim(topic))) {
+    if (topics.exchangeExists(channels, topic)
+        && !topics.exchangeExists(channels, RabbitNames.claimExchange(topic))) {
       // The exchange was not created by Bowline, so nothing is added to it.
       return;
     }
-    if (!claim(channels, spec)) {
+    if (!tryClaimTopic(channels, spec)) {
       return;
     }
     for (int lane = spec.lanes() - 1; lane >= 0; lane--) {
-      internal(channels, RabbitNames.marker(topic, lane), Map.of());
+      declareInternalExchange(channels, RabbitNames.laneMarker(topic, lane), Map.of());
     }
-    channels.run(
+    channels.runRequest(
         "declare exchange " + topic,
         channel -> channel.exchangeDeclare(topic, BuiltinExchangeType.DIRECT, true));
   }
 
   /** Whether the topic may be created: not if it exists with another number of lanes. */
-  private boolean claim(Channels channels, TopicSpec spec) {
-    String last = RabbitNames.marker(spec.topic(), spec.lanes() - 1);
+  private boolean tryClaimTopic(Channels channels, TopicSpec spec) {
+    String last = RabbitNames.laneMarker(spec.topic(), spec.lanes() - 1);
     try {
       // alternate-exchange is the only argument that the broker compares when an exchange is
       // declared again.
-      internal(channels, RabbitNames.claim(spec.topic()), Map.of("alternate-exchange", last));
+      declareInternalExchange(
+          channels, RabbitNames.claimExchange(spec.topic()), Map.of("alternate-exchange", last));
       return true;
     } catch (TransportException e) {
       boolean other =
           e.verdict() == Verdict.REFUSED
-              && topics.exists(channels, spec.topic())
-              && topics.read(channels, spec.topic()).lanes() != spec.lanes();
+              && topics.exchangeExists(channels, spec.topic())
+              && topics.readTopic(channels, spec.topic()).lanes() != spec.lanes();
       if (!other) {
         throw e;
       }
@@ -393,8 +402,9 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     }
   }
 
-  private static void internal(Channels channels, String name, Map<String, Object> arguments) {
-    channels.run(
+  private static void declareInternalExchange(
+      Channels channels, String name, Map<String, Object> arguments) {
+    channels.runRequest(
         "declare exchange " + name,
         channel ->
             channel.exchangeDeclare(

@@ -16,18 +16,18 @@ import java.util.stream.Collectors;
 /** Findings about a cluster's nodes, version and settings. Pure. */
 final class ClusterFindings {
   /** The default time after which a consumer is reported as stuck. */
-  private static final Duration SHORT_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration MIN_CONSUMER_TIMEOUT = Duration.ofMinutes(5);
 
   /**
    * From this version on clusters use Raft for their metadata, and have no other partition
    * handling.
    */
-  private static final Version RAFT_ONLY = new Version(4, 3, 0);
+  private static final Version FIRST_RAFT_ONLY_VERSION = new Version(4, 3, 0);
 
-  private static final String CLUSTER = "the cluster";
-  private static final String TIMEOUT = "consumer-timeout";
+  private static final String CLUSTER_LOCATION = "the cluster";
+  private static final String CONSUMER_TIMEOUT_SETTING = "consumer-timeout";
 
-  private final String where;
+  private final String topicLocation;
   private final Fact<List<QueueFacts>> queues;
   private final Fact<List<NodeFacts>> nodes;
   private final Fact<String> version;
@@ -37,28 +37,30 @@ final class ClusterFindings {
       Fact<List<QueueFacts>> queues,
       Fact<List<NodeFacts>> nodes,
       Fact<String> version) {
-    this.where = "topic " + topic;
+    this.topicLocation = "topic " + topic;
     this.queues = queues;
     this.nodes = nodes;
     this.version = version;
   }
 
-  List<Finding> all(Fact<Optional<String>> alternate) {
+  List<Finding> checkAll(Fact<Optional<String>> alternate) {
     return List.of(
-        membersOnline(),
-        consumerTimeout(),
-        alternate(alternate),
-        alarms(),
-        knownBugs(),
-        partitions());
+        checkMembersOnline(),
+        checkConsumerTimeout(),
+        checkAlternateExchange(alternate),
+        checkAlarms(),
+        checkKnownBugs(),
+        checkPartitionHandling());
   }
 
-  private Finding membersOnline() {
-    Check check = Check.warning("members-online", where);
-    return nodes.judge(check, all -> queues.judge(check, some -> online(check, all, some)));
+  private Finding checkMembersOnline() {
+    Check check = Check.warning("members-online", topicLocation);
+    return nodes.judge(
+        check, all -> queues.judge(check, some -> judgeMembersOnline(check, all, some)));
   }
 
-  private static Finding online(Check check, List<NodeFacts> nodes, List<QueueFacts> queues) {
+  private static Finding judgeMembersOnline(
+      Check check, List<NodeFacts> nodes, List<QueueFacts> queues) {
     Set<String> there =
         nodes.stream().filter(NodeFacts::running).map(NodeFacts::name).collect(Collectors.toSet());
     List<QueueFacts> lacking =
@@ -76,51 +78,55 @@ final class ClusterFindings {
         "members offline on %s, of %s"
             .formatted(
                 away.stream().sorted().collect(Collectors.joining(", ")),
-                QueueFindings.names(lacking)),
+                QueueFindings.formatNames(lacking)),
         stopped
             ? "A queue without a majority of its members confirms and delivers nothing."
             : "If another node fails, a queue may lose its majority and stop.",
         "start that node, with its disk; rabbitmq-queues quorum_status <queue> shows each member");
   }
 
-  private static boolean hasMajority(QueueFacts queue, Set<String> there) {
-    long online = queue.members().stream().filter(there::contains).count();
+  private static boolean hasMajority(QueueFacts queue, Set<String> runningNodes) {
+    long online = queue.members().stream().filter(runningNodes::contains).count();
     return 2 * online > queue.members().size();
   }
 
   /** The timeout of a queue is reported by the API, that of a node is not. */
-  private Finding consumerTimeout() {
-    Check check = Check.warning(TIMEOUT, where);
+  private Finding checkConsumerTimeout() {
+    Check check = Check.warning(CONSUMER_TIMEOUT_SETTING, topicLocation);
     return queues.judge(
         check,
         all -> {
           List<QueueFacts> hasty =
-              all.stream().filter(queue -> timeout(queue) < SHORT_TIMEOUT.toMillis()).toList();
+              all.stream()
+                  .filter(queue -> consumerTimeoutMillis(queue) < MIN_CONSUMER_TIMEOUT.toMillis())
+                  .toList();
           if (!hasty.isEmpty()) {
             return check.fail(
-                TIMEOUT + " below 5 min: " + QueueFindings.names(hasty),
+                CONSUMER_TIMEOUT_SETTING + " below 5 min: " + QueueFindings.formatNames(hasty),
                 "A message that is processed or waits for a retry for longer is delivered again.",
-                TIMEOUT + "=1800000 (ms) in the policy; if it is an argument, declare a new queue");
+                CONSUMER_TIMEOUT_SETTING
+                    + "=1800000 (ms) in the policy; if it is an argument, declare a new queue");
           }
-          return all.stream().anyMatch(queue -> queue.setting(TIMEOUT).isEmpty())
-              ? Check.notice(TIMEOUT, where)
+          return all.stream()
+                  .anyMatch(queue -> queue.effectiveSetting(CONSUMER_TIMEOUT_SETTING).isEmpty())
+              ? Check.notice(CONSUMER_TIMEOUT_SETTING, topicLocation)
                   .unverifiable(
                       "no API reports the node's consumer_timeout",
                       "check that it is at least 30 min: rabbitmqctl environment; or, from 3.12"
                           + " on, set it for these queues by the policy "
-                          + TIMEOUT)
+                          + CONSUMER_TIMEOUT_SETTING)
               : check.pass("5 min or more", "A message can be processed for at least 5 min.");
         });
   }
 
-  private static long timeout(QueueFacts queue) {
-    return queue.setting(TIMEOUT).orElse("") instanceof Number millis
+  private static long consumerTimeoutMillis(QueueFacts queue) {
+    return queue.effectiveSetting(CONSUMER_TIMEOUT_SETTING).orElse("") instanceof Number millis
         ? millis.longValue()
         : Long.MAX_VALUE;
   }
 
-  private Finding alternate(Fact<Optional<String>> alternate) {
-    Check check = Check.warning("alternate-exchange", where);
+  private Finding checkAlternateExchange(Fact<Optional<String>> alternate) {
+    Check check = Check.warning("alternate-exchange", topicLocation);
     return alternate.judge(
         check,
         one ->
@@ -139,13 +145,13 @@ final class ClusterFindings {
                             "A message without a queue is returned to the sender.")));
   }
 
-  private Finding alarms() {
-    Check check = Check.warning("alarms", CLUSTER);
+  private Finding checkAlarms() {
+    Check check = Check.warning("alarms", CLUSTER_LOCATION);
     return nodes.judge(
         check,
         all -> {
           List<String> alarmed =
-              all.stream().filter(NodeFacts::alarmed).map(NodeFacts::name).toList();
+              all.stream().filter(NodeFacts::hasAlarm).map(NodeFacts::name).toList();
           return alarmed.isEmpty()
               ? check.pass("no memory or disk alarm", "Publishers are not blocked.")
               : check.fail(
@@ -155,42 +161,47 @@ final class ClusterFindings {
         });
   }
 
-  private Finding knownBugs() {
-    Check check = Check.warning("version", CLUSTER);
+  private Finding checkKnownBugs() {
+    Check check = Check.warning("version", CLUSTER_LOCATION);
     return version.judge(
         check,
         text ->
             Version.parse(text)
-                .map(number -> knownBugs(check, number))
+                .map(number -> judgeKnownBugs(check, number))
                 .orElseGet(() -> check.unverifiable("version " + text, "look up its known bugs")));
   }
 
-  private static Finding knownBugs(Check check, Version version) {
+  private static Finding judgeKnownBugs(Check check, Version version) {
     String read = "RabbitMQ " + version;
-    List<KnownBug> bugs = KnownBug.of(version);
+    List<KnownBug> bugs = KnownBug.affecting(version);
     return bugs.stream()
-        .map(KnownBug::fixed)
+        .map(KnownBug::fixedIn)
         .max(Comparator.naturalOrder())
         .map(
             fixed ->
                 check.fail(
                     read,
-                    bugs.stream().map(KnownBug::what).collect(Collectors.joining(" ")),
+                    bugs.stream().map(KnownBug::description).collect(Collectors.joining(" ")),
                     "RabbitMQ " + fixed + " or later"))
         .orElseGet(() -> check.pass(read, "No bug is known that loses confirmed messages."));
   }
 
   /** Goes by the nodes and the version, since no API reports {@code cluster_partition_handling}. */
-  private Finding partitions() {
-    Check check = Check.notice("partition-handling", CLUSTER);
-    return nodes.judge(check, all -> version.judge(check, text -> partitions(check, all, text)));
+  private Finding checkPartitionHandling() {
+    Check check = Check.notice("partition-handling", CLUSTER_LOCATION);
+    return nodes.judge(
+        check, all -> version.judge(check, text -> judgePartitionHandling(check, all, text)));
   }
 
-  private static Finding partitions(Check check, List<NodeFacts> nodes, String version) {
+  private static Finding judgePartitionHandling(
+      Check check, List<NodeFacts> nodes, String version) {
     if (nodes.size() == 1) {
       return check.pass("one node", "There can be no network partition.");
     }
-    boolean raft = Version.parse(version).filter(one -> one.compareTo(RAFT_ONLY) >= 0).isPresent();
+    boolean raft =
+        Version.parse(version)
+            .filter(one -> one.compareTo(FIRST_RAFT_ONLY_VERSION) >= 0)
+            .isPresent();
     return raft
         ? check.pass("RabbitMQ " + version, "A minority of nodes cannot change queues.")
         : check.unverifiable(

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * out. The reader of the AMQP client is deprecated, and fails on an empty object.
  */
 final class JsonReader {
-  private static final int MOST_LEVELS = 32;
+  private static final int MAX_NESTING_DEPTH = 32;
 
   private final String text;
-  private int at;
+  private int position;
 
   private JsonReader(String text) {
     this.text = text;
@@ -29,13 +29,13 @@ final class JsonReader {
   }
 
   private @Nullable Object readValue(int level) {
-    require(level < MOST_LEVELS);
-    if (consume('{')) {
+    requireValidJson(level < MAX_NESTING_DEPTH);
+    if (tryConsume('{')) {
       Map<String, Object> members = new HashMap<>();
-      for (boolean first = true; !consume('}'); first = false) {
-        require((first || consume(',')) && consume('"'));
+      for (boolean first = true; !tryConsume('}'); first = false) {
+        requireValidJson((first || tryConsume(',')) && tryConsume('"'));
         String name = readString();
-        require(consume(':'));
+        requireValidJson(tryConsume(':'));
         Object member = readValue(level + 1);
         if (member != null) {
           members.put(name, member);
@@ -43,15 +43,15 @@ final class JsonReader {
       }
       return members;
     }
-    if (consume('[')) {
+    if (tryConsume('[')) {
       List<@Nullable Object> elements = new ArrayList<>();
-      while (!consume(']')) {
-        require(elements.isEmpty() || consume(','));
+      while (!tryConsume(']')) {
+        requireValidJson(elements.isEmpty() || tryConsume(','));
         elements.add(readValue(level + 1));
       }
       return elements;
     }
-    return consume('"') ? readString() : readLiteral();
+    return tryConsume('"') ? readString() : readLiteral();
   }
 
   private String readString() {
@@ -73,12 +73,13 @@ final class JsonReader {
   }
 
   private @Nullable Object readLiteral() {
-    int start = at;
-    while (at < text.length() && "+-.0123456789Eaeflnrstu".indexOf(text.charAt(at)) >= 0) {
-      at++;
+    int start = position;
+    while (position < text.length()
+        && "+-.0123456789Eaeflnrstu".indexOf(text.charAt(position)) >= 0) {
+      position++;
     }
-    require(at > start);
-    String literal = text.substring(start, at);
+    requireValidJson(position > start);
+    String literal = text.substring(start, position);
     return switch (literal) {
       case "null" -> null;
       case "true", "false" -> Boolean.valueOf(literal);
@@ -88,23 +89,23 @@ final class JsonReader {
   }
 
   /** Skips white space, and then this character if it is the next one. */
-  private boolean consume(char expected) {
-    while (at < text.length() && Character.isWhitespace(text.charAt(at))) {
-      at++;
+  private boolean tryConsume(char expected) {
+    while (position < text.length() && Character.isWhitespace(text.charAt(position))) {
+      position++;
     }
-    boolean found = at < text.length() && text.charAt(at) == expected;
-    at += found ? 1 : 0;
+    boolean found = position < text.length() && text.charAt(position) == expected;
+    position += found ? 1 : 0;
     return found;
   }
 
   private char readChar() {
-    require(at < text.length());
-    return text.charAt(at++);
+    requireValidJson(position < text.length());
+    return text.charAt(position++);
   }
 
-  private void require(boolean valid) {
+  private void requireValidJson(boolean valid) {
     if (!valid) {
-      throw new IllegalArgumentException("The answer is no JSON at character " + at);
+      throw new IllegalArgumentException("The answer is no JSON at character " + position);
     }
   }
 }

@@ -7,11 +7,11 @@ import java.util.List;
 /**
  * A bug of RabbitMQ that is fixed in a later version. Pure.
  *
- * @param from the first version with it
- * @param fixed the first version without it
- * @param what what happens, in one sentence, with the number of its issue at rabbitmq-server
+ * @param introducedIn the first version with it
+ * @param fixedIn the first version without it
+ * @param description what happens, in one sentence, with the number of its issue at rabbitmq-server
  */
-record KnownBug(Version from, Version fixed, String what) {
+record KnownBug(Version introducedIn, Version fixedIn, String description) {
   /** Known bugs that lose messages or stop a quorum queue. */
   static final List<KnownBug> ALL =
       List.of(
@@ -32,9 +32,10 @@ record KnownBug(Version from, Version fixed, String what) {
                   + " (rabbitmq-server #17317)."));
 
   /** The bugs that a version has. */
-  static List<KnownBug> of(Version version) {
+  static List<KnownBug> affecting(Version version) {
     return ALL.stream()
-        .filter(bug -> version.compareTo(bug.from) >= 0 && version.compareTo(bug.fixed) < 0)
+        .filter(
+            bug -> version.compareTo(bug.introducedIn) >= 0 && version.compareTo(bug.fixedIn) < 0)
         .toList();
   }
 }

@@ -20,12 +20,13 @@ import java.util.stream.Collectors;
 final class ManagementApi {
   private static final int UNAUTHORIZED = 401;
   private static final int NOT_FOUND = 404;
-  private static final int CHECK_FAILED = 503;
-  private static final String ALTERNATE = "alternate-exchange";
-  private static final String MONITORING =
+  private static final int HEALTH_CHECK_FAILED = 503;
+  private static final String ALTERNATE_EXCHANGE = "alternate-exchange";
+  private static final String MONITORING_TAG_ADVICE =
       "give this user the tag monitoring, and a right on the virtual host";
-  private static final String POLICYMAKER = "give this user the tags monitoring and policymaker";
-  static final String CHECK_ADDRESS =
+  private static final String POLICYMAKER_TAG_ADVICE =
+      "give this user the tags monitoring and policymaker";
+  static final String CHECK_ADDRESS_ADVICE =
       "see that property management leads to RabbitMQ's management API";
 
   private final ManagementClient client;
@@ -39,14 +40,14 @@ final class ManagementApi {
   ManagementApi(ManagementClient client, RabbitSettings settings) {
     this.client = client;
     this.vhost = settings.vhost();
-    this.mapping = settings.mapping();
+    this.mapping = settings.queueMapping();
   }
 
   /** The queues to which a topic routes, and those that the address names for it. */
   Fact<List<QueueFacts>> queues(String topic) {
-    return ask(
+    return fetchFact(
         "the queues",
-        MONITORING,
+        MONITORING_TAG_ADVICE,
         () -> {
           Predicate<Json> ofTopic = fetchQueueFilter(topic);
           List<Json> queues = client.fetch("queues", vhost).elements().filter(ofTopic).toList();
@@ -56,16 +57,16 @@ final class ManagementApi {
                   : fetchUserPolicies()
                       .withOperatorPolicies(client.fetch("operator-policies", vhost));
           return queues.stream()
-              .map(queue -> toQueueFacts(queue, policies.ofQueue(queue)))
+              .map(queue -> toQueueFacts(queue, policies.queueSettings(queue)))
               .toList();
         });
   }
 
   /** The names of the {@link #queues}, which are known even if their policies are not. */
   Fact<List<String>> queueNames(String topic) {
-    return ask(
+    return fetchFact(
         "the queues",
-        MONITORING,
+        MONITORING_TAG_ADVICE,
         () -> {
           Predicate<Json> ofTopic = fetchQueueFilter(topic);
           return client
@@ -78,8 +79,9 @@ final class ManagementApi {
   }
 
   private Predicate<Json> fetchQueueFilter(String topic) throws IOException, InterruptedException {
-    Set<String> bound = mapping.ofTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
-    return queue -> bound.contains(nameOf(queue)) || mapping.belongs(topic, nameOf(queue));
+    Set<String> bound =
+        mapping.queueOfTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
+    return queue -> bound.contains(nameOf(queue)) || mapping.isMappedToTopic(topic, nameOf(queue));
   }
 
   private Set<String> fetchBoundQueues(String exchange) throws IOException, InterruptedException {
@@ -92,9 +94,9 @@ final class ManagementApi {
 
   /** The topics that Bowline created: the exchanges with a claim. */
   Fact<List<String>> topics() {
-    return ask(
+    return fetchFact(
         "the exchanges",
-        MONITORING,
+        MONITORING_TAG_ADVICE,
         () -> {
           Set<String> all =
               client
@@ -103,7 +105,7 @@ final class ManagementApi {
                   .map(ManagementApi::nameOf)
                   .collect(Collectors.toSet());
           return all.stream()
-              .filter(name -> all.contains(RabbitNames.claim(name)))
+              .filter(name -> all.contains(RabbitNames.claimExchange(name)))
               .sorted()
               .toList();
         });
@@ -111,9 +113,9 @@ final class ManagementApi {
 
   /** The nodes of the cluster, including stopped ones. */
   Fact<List<NodeFacts>> nodes() {
-    return ask(
+    return fetchFact(
         "the nodes",
-        MONITORING,
+        MONITORING_TAG_ADVICE,
         () -> {
           List<Json> nodes = client.fetch("nodes").elements().toList();
           // Alarms are among a node's statistics, which may be turned off.
@@ -132,7 +134,7 @@ final class ManagementApi {
       client.fetch("health", "checks", "alarms");
       return Set.of();
     } catch (ManagementClient.Refused refused) {
-      if (refused.status != CHECK_FAILED) {
+      if (refused.status != HEALTH_CHECK_FAILED) {
         throw refused;
       }
       return new Json(JsonReader.read(refused.body))
@@ -145,23 +147,26 @@ final class ManagementApi {
 
   /** The version of the node that answers. */
   Fact<String> version() {
-    return ask(
-        "the version", MONITORING, () -> client.fetch("overview").get("rabbitmq_version").text());
+    return fetchFact(
+        "the version",
+        MONITORING_TAG_ADVICE,
+        () -> client.fetch("overview").get("rabbitmq_version").text());
   }
 
   /** The alternate exchange, set by an argument or a policy. */
-  Fact<Optional<String>> alternate(String exchange) {
-    return ask(
+  Fact<Optional<String>> alternateExchange(String exchange) {
+    return fetchFact(
         "the exchange and the policies",
-        POLICYMAKER,
+        POLICYMAKER_TAG_ADVICE,
         () -> {
           Object alternate =
               fetchIfPresent("exchanges", vhost, exchange)
-                  .map(found -> found.get("arguments").get(ALTERNATE).value())
+                  .map(found -> found.get("arguments").get(ALTERNATE_EXCHANGE).value())
                   .orElse(null);
           if (alternate == null) {
             alternate =
-                Policies.ofExchange(client.fetch("policies", vhost), exchange).get(ALTERNATE);
+                Policies.exchangeSettings(client.fetch("policies", vhost), exchange)
+                    .get(ALTERNATE_EXCHANGE);
           }
           return Optional.ofNullable(alternate).map(Object::toString);
         });
@@ -169,13 +174,13 @@ final class ManagementApi {
 
   /** Where a queue sends its dead letters, by its arguments and its policy. */
   Fact<Optional<DeadLetterRoute>> deadLetterRoute(String name) {
-    return ask(
+    return fetchFact(
         "queue " + name + " and its policy",
-        POLICYMAKER,
+        POLICYMAKER_TAG_ADVICE,
         () -> {
           Json queue = client.fetch("queues", vhost, name);
           Policies policies = Policies.isReported(queue) ? Policies.NONE : fetchUserPolicies();
-          Map<String, Object> policy = policies.ofQueueAtLeastByUsers(queue);
+          Map<String, Object> policy = policies.userPolicySettings(queue);
           Map<String, Object> arguments = new HashMap<>();
           policy.forEach((setting, value) -> arguments.put("x-" + setting, value));
           arguments.putAll(queue.get("arguments").members());
@@ -234,24 +239,24 @@ final class ManagementApi {
    * Turns a failed request into an unknown fact. Leaves out the messages of exceptions, which may
    * quote the address and a secret in it.
    */
-  private static <T> Fact<T> ask(String what, String neededRight, Question<T> question) {
+  private static <T> Fact<T> fetchFact(String what, String neededRight, Question<T> question) {
     try {
       return Fact.of(question.ask());
     } catch (ManagementClient.Refused refused) {
       return Fact.unknown(
           "the management API answered " + refused.status + " when asked for " + what,
-          refused.status == UNAUTHORIZED ? neededRight : CHECK_ADDRESS);
+          refused.status == UNAUTHORIZED ? neededRight : CHECK_ADDRESS_ADVICE);
     } catch (Policies.Undecided undecided) {
       return Fact.unknown(
           String.valueOf(undecided.getMessage()), "see by hand which policy applies");
     } catch (IllegalArgumentException unreadable) {
       return Fact.unknown(
-          "the management API's answer about " + what + " is not understood", CHECK_ADDRESS);
+          "the management API's answer about " + what + " is not understood", CHECK_ADDRESS_ADVICE);
     } catch (IOException unreachable) {
       return Fact.unknown(
           "the management API did not answer when asked for %s (%s)"
               .formatted(what, unreachable.getClass().getSimpleName()),
-          CHECK_ADDRESS);
+          CHECK_ADDRESS_ADVICE);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       return Fact.unknown("the wait for the management API was interrupted", "try again");

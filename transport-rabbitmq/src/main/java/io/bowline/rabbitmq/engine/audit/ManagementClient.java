@@ -25,9 +25,9 @@ import java.util.stream.Stream;
 final class ManagementClient {
   private static final int OK = 200;
 
-  private final String root;
+  private final String apiBaseUrl;
   private final HttpClient http;
-  private final HttpRequest.Builder request;
+  private final HttpRequest.Builder requestTemplate;
 
   /** The API answered with a status other than 200. */
   static final class Refused extends IOException {
@@ -48,9 +48,9 @@ final class ManagementClient {
    * @throws IllegalArgumentException if the address is invalid
    */
   ManagementClient(String address, RabbitSettings settings, RabbitTls tls) {
-    root = address.replaceFirst("/?$", "/api/");
+    apiBaseUrl = address.replaceFirst("/?$", "/api/");
     try {
-      request = HttpRequest.newBuilder(URI.create(root));
+      requestTemplate = HttpRequest.newBuilder(URI.create(apiBaseUrl));
     } catch (IllegalArgumentException invalid) {
       // The cause is left out, since it quotes the address and any secret in it.
       throw new IllegalArgumentException(
@@ -58,7 +58,7 @@ final class ManagementClient {
     }
     Credentials user = settings.login();
     byte[] login = (user.user() + ":" + user.password()).getBytes(UTF_8);
-    request
+    requestTemplate
         .timeout(settings.connectTimeout())
         .header("authorization", "Basic " + Base64.getEncoder().encodeToString(login));
     HttpClient.Builder client =
@@ -66,7 +66,7 @@ final class ManagementClient {
             .followRedirects(HttpClient.Redirect.NORMAL)
             .connectTimeout(settings.connectTimeout());
     if (settings.trustStore() != null || settings.keyStore() != null) {
-      client.sslContext(tls.current());
+      client.sslContext(tls.reloadContext());
     }
     http = client.build();
   }
@@ -88,7 +88,8 @@ final class ManagementClient {
   }
 
   private Json fetchPath(String path) throws IOException, InterruptedException {
-    HttpResponse<String> answer = send(request.copy().uri(URI.create(root + path)).build());
+    HttpResponse<String> answer =
+        send(requestTemplate.copy().uri(URI.create(apiBaseUrl + path)).build());
     if (answer.statusCode() != OK) {
       throw new Refused(answer.statusCode(), answer.body());
     }

@@ -5,6 +5,6 @@ package io.bowline.rabbitmq.engine.audit;
  * A node of the cluster, as the management API reports it.
  *
  * @param running whether the other nodes reach it
- * @param alarmed whether its memory or disk alarm blocks publishers
+ * @param hasAlarm whether its memory or disk alarm blocks publishers
  */
-record NodeFacts(String name, boolean running, boolean alarmed) {}
+record NodeFacts(String name, boolean running, boolean hasAlarm) {}

@@ -12,12 +12,13 @@ import java.util.regex.PatternSyntaxException;
  * The policies of a virtual host, as the management API lists them. The API reports the effective
  * policy of a queue only among its statistics, which come seconds late or are turned off. Pure.
  *
- * @param chosen the name of the user's policy that the broker applies, by the name of the queue
+ * @param policyNamesByQueue the name of the user's policy that the broker applies, by the name of
+ *     the queue
  */
-record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
+record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> policyNamesByQueue) {
   static final Policies NONE = new Policies(new Json(List.of()), new Json(List.of()), Map.of());
 
-  private static final String EFFECTIVE = "effective_policy_definition";
+  private static final String EFFECTIVE_POLICY_FIELD = "effective_policy_definition";
 
   /** Java compiles a class such as {@code [[:lower:]]} too, but with another meaning. */
   private static final Pattern POSIX_CLASS = Pattern.compile("\\[:\\^?[a-z]+:]");
@@ -36,23 +37,23 @@ record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
 
   /** Whether the description of a queue says which settings its policies have, even if none. */
   static boolean isReported(Json queue) {
-    return queue.get(EFFECTIVE).value() != null;
+    return queue.get(EFFECTIVE_POLICY_FIELD).value() != null;
   }
 
   /** The settings of an exchange, to which only the policies of users apply. */
-  static Map<String, Object> ofExchange(Json ofUsers, String name) {
+  static Map<String, Object> exchangeSettings(Json ofUsers, String name) {
     return findDefinition(ofUsers, name, "exchanges");
   }
 
   Policies withOperatorPolicies(Json policies) {
-    return new Policies(ofUsers, policies, chosen);
+    return new Policies(userPolicies, policies, policyNamesByQueue);
   }
 
   /** The settings that the policies of users and operators give a queue together. */
-  Map<String, Object> ofQueue(Json queue) {
-    Map<String, Object> settings = new HashMap<>(ofQueueAtLeastByUsers(queue));
+  Map<String, Object> queueSettings(Json queue) {
+    Map<String, Object> settings = new HashMap<>(userPolicySettings(queue));
     if (!isReported(queue)) {
-      findOfOperators(queue.get("name").text(), queue.get("type").text())
+      findOperatorSettings(queue.get("name").text(), queue.get("type").text())
           .forEach((setting, value) -> settings.merge(setting, value, Policies::mergeValues));
     }
     return settings;
@@ -62,17 +63,20 @@ record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
    * A queue's settings from at least its user policy. That suffices for those that an operator's
    * policy cannot have, such as where dead letters go.
    */
-  Map<String, Object> ofQueueAtLeastByUsers(Json queue) {
+  Map<String, Object> userPolicySettings(Json queue) {
     return isReported(queue)
-        ? queue.get(EFFECTIVE).members()
-        : findChosen(queue.get("name").text());
+        ? queue.get(EFFECTIVE_POLICY_FIELD).members()
+        : findAppliedUserPolicy(queue.get("name").text());
   }
 
   /** Only statistics name the operator's policy that the broker has chosen. */
-  private Map<String, Object> findOfOperators(String queue, String type) {
+  private Map<String, Object> findOperatorSettings(String queue, String type) {
     Map<String, Object> settings =
         findDefinition(
-            ofOperators, queue, "queues", type.equals("stream") ? "streams" : type + "_queues");
+            operatorPolicies,
+            queue,
+            "queues",
+            type.equals("stream") ? "streams" : type + "_queues");
     if (!type.equals("classic")
         && settings.keySet().stream().anyMatch(CLASSIC_SETTING.asMatchPredicate())) {
       throw new Undecided(
@@ -82,12 +86,12 @@ record Policies(Json ofUsers, Json ofOperators, Map<String, String> chosen) {
     return settings;
   }
 
-  private Map<String, Object> findChosen(String queue) {
-    String name = chosen.get(queue);
+  private Map<String, Object> findAppliedUserPolicy(String queue) {
+    String name = policyNamesByQueue.get(queue);
     if (name == null) {
       return Map.of();
     }
-    return ofUsers
+    return userPolicies
         .elements()
         .filter(policy -> policy.get("name").text().equals(name))
         .findAny()

@@ -16,20 +16,21 @@ import java.util.stream.Collectors;
 
 /** Findings about the queues of a topic. Pure. */
 final class QueueFindings {
-  private static final int REPLICAS = 3;
-  private static final int MOST_NAMED = 3;
-  private static final String ANEW = "an argument cannot be changed, so declare a new queue with ";
+  private static final int RECOMMENDED_REPLICAS = 3;
+  private static final int MAX_LISTED_QUEUES = 3;
+  private static final String NEW_QUEUE_ADVICE =
+      "an argument cannot be changed, so declare a new queue with ";
 
   private static final String COST_OF_REJECTING =
       "while one group's queue is full, producers pause its lane for all groups, and each probe"
           + " reaches the other groups again";
 
-  private final String where;
+  private final String findingLocation;
   private final int lanes;
   private final Fact<List<QueueFacts>> queues;
 
   QueueFindings(String topic, int lanes, Fact<List<QueueFacts>> queues) {
-    this.where = "topic " + topic;
+    this.findingLocation = "topic " + topic;
     this.lanes = lanes;
     this.queues = queues;
   }
@@ -49,31 +50,32 @@ final class QueueFindings {
   }
 
   /** How long an unread message is kept. */
-  static Duration kept(List<QueueFacts> queues) {
+  static Duration retentionOf(List<QueueFacts> queues) {
     return queues.stream()
-        .flatMap(queue -> queue.setting("message-ttl").stream())
+        .flatMap(queue -> queue.effectiveSetting("message-ttl").stream())
         .filter(Number.class::isInstance)
         .map(millis -> Duration.ofMillis(((Number) millis).longValue()))
         .min(Comparator.naturalOrder())
         .orElse(TopicAudit.FOR_EVER);
   }
 
-  List<Finding> all() {
+  List<Finding> checkAll() {
     return List.of(
-        readBySomebody(),
-        type(),
-        durable(),
-        members(),
-        overflow(),
-        expiry("message-ttl", "Messages that are not read in that time are deleted."),
-        expiry("expires", "A queue that is not used for that time is deleted with its messages."),
-        deliveryLimit(),
-        delayedRetry(),
-        deadLetters());
+        checkGroupsExist(),
+        checkQueueType(),
+        checkDurable(),
+        checkMemberCount(),
+        checkOverflow(),
+        checkNoExpiry("message-ttl", "Messages that are not read in that time are deleted."),
+        checkNoExpiry(
+            "expires", "A queue that is not used for that time is deleted with its messages."),
+        checkDeliveryLimit(),
+        checkDelayedRetry(),
+        checkDeadLetterStrategy());
   }
 
-  private Finding readBySomebody() {
-    Check check = Check.warning("groups", where);
+  private Finding checkGroupsExist() {
+    Check check = Check.warning("groups", findingLocation);
     return queues.judge(
         check,
         all -> {
@@ -87,60 +89,64 @@ final class QueueFindings {
         });
   }
 
-  private Finding none(Check check, String good, Fault<QueueFacts> fault) {
-    return fault.judge(check, queues, QueueFindings::names, good);
+  private Finding checkNoQueueHas(Check check, String good, Fault<QueueFacts> fault) {
+    return fault.judge(check, queues, QueueFindings::formatNames, good);
   }
 
-  static String names(List<QueueFacts> queues) {
+  static String formatNames(List<QueueFacts> queues) {
     String first =
-        queues.stream().limit(MOST_NAMED).map(QueueFacts::name).collect(Collectors.joining(", "));
-    int more = queues.size() - MOST_NAMED;
+        queues.stream()
+            .limit(MAX_LISTED_QUEUES)
+            .map(QueueFacts::name)
+            .collect(Collectors.joining(", "));
+    int more = queues.size() - MAX_LISTED_QUEUES;
     return more > 0 ? first + " and " + more + " more" : first;
   }
 
-  private Finding type() {
-    return none(
-        Check.critical("queue-type", where),
+  private Finding checkQueueType() {
+    return checkNoQueueHas(
+        Check.critical("queue-type", findingLocation),
         "A quorum queue confirms what a majority of its members has on disk.",
         new Fault<>(
             queue -> !queue.isQuorum(),
             "not a quorum queue",
             "It has one copy, which is lost with its node or after a power failure.",
-            ANEW + "x-queue-type=quorum"));
+            NEW_QUEUE_ADVICE + "x-queue-type=quorum"));
   }
 
-  private Finding durable() {
-    return none(
-        Check.critical("durable", where),
+  private Finding checkDurable() {
+    return checkNoQueueHas(
+        Check.critical("durable", findingLocation),
         "The queue survives a restart.",
         new Fault<>(
             queue -> !queue.durable(),
             "not durable",
             "A restart of its node deletes it with its messages.",
-            ANEW + "durable"));
+            NEW_QUEUE_ADVICE + "durable"));
   }
 
-  private Finding members() {
-    return none(
-        Check.critical("members", where),
+  private Finding checkMemberCount() {
+    return checkNoQueueHas(
+        Check.critical("members", findingLocation),
         "Messages survive the loss of one member.",
         new Fault<>(
-            queue -> queue.members().size() < REPLICAS,
-            "fewer than " + REPLICAS + " members",
+            queue -> queue.members().size() < RECOMMENDED_REPLICAS,
+            "fewer than " + RECOMMENDED_REPLICAS + " members",
             "With one member there is one copy; with two, both must be up.",
             "rabbitmq-queues grow <node> all, in a cluster of three nodes"));
   }
 
   private static boolean dropsHead(QueueFacts queue) {
     boolean bounded =
-        queue.setting("max-length").isPresent() || queue.setting("max-length-bytes").isPresent();
-    Object overflow = queue.setting("overflow").orElse("drop-head");
+        queue.effectiveSetting("max-length").isPresent()
+            || queue.effectiveSetting("max-length-bytes").isPresent();
+    Object overflow = queue.effectiveSetting("overflow").orElse("drop-head");
     return bounded && !overflow.toString().startsWith("reject-publish");
   }
 
-  private Finding overflow() {
-    return none(
-        Check.critical("overflow", where),
+  private Finding checkOverflow() {
+    return checkNoQueueHas(
+        Check.critical("overflow", findingLocation),
         "New messages do not displace older ones. The cost of a max-length with reject-publish: "
             + COST_OF_REJECTING
             + ".",
@@ -152,48 +158,48 @@ final class QueueFindings {
                 + COST_OF_REJECTING));
   }
 
-  private Finding expiry(String setting, String meaning) {
-    return none(
-        Check.critical(setting, where),
+  private Finding checkNoExpiry(String setting, String meaning) {
+    return checkNoQueueHas(
+        Check.critical(setting, findingLocation),
         "Messages do not expire.",
         new Fault<>(
-            queue -> queue.setting(setting).isPresent(),
+            queue -> queue.effectiveSetting(setting).isPresent(),
             setting + " is set",
             meaning,
             "remove it from the policy; if it is an argument, declare a new queue"));
   }
 
   /** RabbitMQ 4 has a default delivery limit of 20, which no API reports. */
-  private static boolean dropsAfterReturns(QueueFacts queue) {
-    Object limit = queue.setting("delivery-limit").orElse(queue.isQuorum() ? 20L : -1L);
+  private static boolean dropsAtDeliveryLimit(QueueFacts queue) {
+    Object limit = queue.effectiveSetting("delivery-limit").orElse(queue.isQuorum() ? 20L : -1L);
     long returns = limit instanceof Number number ? number.longValue() : -1;
     boolean limited = returns >= 0 && returns < GroupQueues.DELIVERY_LIMIT;
-    return limited && queue.setting("dead-letter-exchange").isEmpty();
+    return limited && queue.effectiveSetting("dead-letter-exchange").isEmpty();
   }
 
-  private Finding deliveryLimit() {
-    return none(
-        Check.critical("delivery-limit", where),
+  private Finding checkDeliveryLimit() {
+    return checkNoQueueHas(
+        Check.critical("delivery-limit", findingLocation),
         "A message that is redelivered often is not dropped.",
         new Fault<>(
-            QueueFindings::dropsAfterReturns,
+            QueueFindings::dropsAtDeliveryLimit,
             "a delivery limit (20 by default from RabbitMQ 4.0 on) and no dead-letter exchange",
             "A message redelivered that often, as consumers crashed, is dropped.",
             "a high delivery-limit with Bowline's dead letters, or a dead-letter-exchange"));
   }
 
   /** Whether a queue delays returned messages, which RabbitMQ can do from 4.3 on. */
-  private static boolean delaysReturns(QueueFacts queue) {
-    Object type = queue.setting("delayed-retry-type").orElse("disabled");
+  private static boolean delaysRedeliveries(QueueFacts queue) {
+    Object type = queue.effectiveSetting("delayed-retry-type").orElse("disabled");
     return type.equals("all") || type.equals("failed");
   }
 
-  private Finding delayedRetry() {
-    return none(
-        Check.warning("delayed-retry", where),
+  private Finding checkDelayedRetry() {
+    return checkNoQueueHas(
+        Check.warning("delayed-retry", findingLocation),
         "A redelivered message keeps its place in the queue.",
         new Fault<>(
-            QueueFindings::delaysReturns,
+            QueueFindings::delaysRedeliveries,
             "delayed-retry-type is all or failed",
             "A message that a closed or crashed consumer returns waits, and later messages of its"
                 + " key overtake it.",
@@ -201,14 +207,14 @@ final class QueueFindings {
   }
 
   private static boolean losesDeadLetters(QueueFacts queue) {
-    boolean deadLetters = queue.setting("dead-letter-exchange").isPresent();
-    Object strategy = queue.setting("dead-letter-strategy").orElse("at-most-once");
+    boolean deadLetters = queue.effectiveSetting("dead-letter-exchange").isPresent();
+    Object strategy = queue.effectiveSetting("dead-letter-strategy").orElse("at-most-once");
     return deadLetters && !strategy.equals("at-least-once");
   }
 
-  private Finding deadLetters() {
-    return none(
-        Check.warning("dead-letter-strategy", where),
+  private Finding checkDeadLetterStrategy() {
+    return checkNoQueueHas(
+        Check.warning("dead-letter-strategy", findingLocation),
         "A message that RabbitMQ dead-letters is kept until its next queue has it.",
         new Fault<>(
             QueueFindings::losesDeadLetters,

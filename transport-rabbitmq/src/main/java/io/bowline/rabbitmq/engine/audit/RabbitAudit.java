@@ -30,50 +30,50 @@ public final class RabbitAudit {
   }
 
   /** Audits one topic; REFUSED if it does not exist. */
-  public TopicAudit of(String topic) {
-    int lanes = topics.findAnew(topic).lanes();
-    Fact<ManagementApi> api = api();
+  public TopicAudit auditTopic(String topic) {
+    int lanes = topics.reloadTopic(topic).lanes();
+    Fact<ManagementApi> api = openManagementApi();
     Fact<List<QueueFacts>> queues = api.then(one -> one.queues(topic));
     ClusterFindings cluster =
         new ClusterFindings(
             topic, queues, api.then(ManagementApi::nodes), api.then(ManagementApi::version));
-    List<Finding> findings = new ArrayList<>(new QueueFindings(topic, lanes, queues).all());
-    findings.addAll(cluster.all(api.then(one -> one.alternate(topic))));
+    List<Finding> findings = new ArrayList<>(new QueueFindings(topic, lanes, queues).checkAll());
+    findings.addAll(cluster.checkAll(api.then(one -> one.alternateExchange(topic))));
     Durability durability =
         queues.value().map(QueueFindings::durability).orElse(Durability.UNVERIFIED);
     return new TopicAudit(
-        topic, durability, queues.then(all -> Fact.of(QueueFindings.kept(all))), findings);
+        topic, durability, queues.then(all -> Fact.of(QueueFindings.retentionOf(all))), findings);
   }
 
   /** The queues to which a topic routes. */
   public Fact<List<QueueFacts>> queues(String topic) {
-    return api().then(one -> one.queues(topic));
+    return openManagementApi().then(one -> one.queues(topic));
   }
 
   /** The names of the queues to which a topic routes. */
   public Fact<List<String>> queueNames(String topic) {
-    return api().then(one -> one.queueNames(topic));
+    return openManagementApi().then(one -> one.queueNames(topic));
   }
 
   /** The existing topics. */
   public Fact<List<String>> topics() {
-    return api().then(ManagementApi::topics);
+    return openManagementApi().then(ManagementApi::topics);
   }
 
   /** Where a queue sends its dead letters. Messages wait for the answer, so this never throws. */
   public Fact<Optional<DeadLetterRoute>> deadLetterRoute(String queue) {
     try {
-      return api().then(one -> one.deadLetterRoute(queue));
+      return openManagementApi().then(one -> one.deadLetterRoute(queue));
     } catch (RuntimeException failure) {
       // The exception's message is left out, since it may quote the address and a secret in it.
       return Fact.unknown(
           "asking the management API ended with " + failure.getClass().getSimpleName(),
-          ManagementApi.CHECK_ADDRESS);
+          ManagementApi.CHECK_ADDRESS_ADVICE);
     }
   }
 
-  private Fact<ManagementApi> api() {
-    Optional<String> address = settings.management();
+  private Fact<ManagementApi> openManagementApi() {
+    Optional<String> address = settings.managementAddress();
     if (address.isEmpty()) {
       return Fact.unknown(
           "AMQP does not report it",

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** The alarms that block publishers; the broker reports each change. Thread-safe. */
 final class Alarms {
   private final BrokerEvents events;
-  private final Set<String> raised = new LinkedHashSet<>();
+  private final Set<String> activeAlarms = new LinkedHashSet<>();
   private volatile @Nullable String reason;
 
   Alarms(BrokerEvents events) {
@@ -21,27 +21,27 @@ final class Alarms {
     return reason;
   }
 
-  synchronized void raised(String why) {
+  synchronized void onRaised(String why) {
     reason = why;
-    Set<String> now = named(why);
-    for (String before : Set.copyOf(raised)) {
+    Set<String> now = parseAlarmNames(why);
+    for (String before : Set.copyOf(activeAlarms)) {
       if (!now.contains(before)) {
         events.unblocked(before);
       }
     }
-    raised.clear();
-    raised.addAll(now);
+    activeAlarms.clear();
+    activeAlarms.addAll(now);
     now.forEach(cause -> events.blocked(cause, why));
   }
 
   /** Clears all alarms, because they are over or the connection ended. */
-  synchronized void over() {
+  synchronized void clear() {
     reason = null;
-    raised.forEach(events::unblocked);
-    raised.clear();
+    activeAlarms.forEach(events::unblocked);
+    activeAlarms.clear();
   }
 
-  private static Set<String> named(String why) {
+  private static Set<String> parseAlarmNames(String why) {
     Set<String> names = new LinkedHashSet<>();
     if (why.contains("memory")) {
       names.add("memory alarm");

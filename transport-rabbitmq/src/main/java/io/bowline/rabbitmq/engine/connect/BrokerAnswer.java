@@ -15,30 +15,30 @@ import org.jspecify.annotations.Nullable;
  */
 record BrokerAnswer(OptionalInt code, String text) {
   /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int DEEPEST = 8;
+  private static final int MAX_CAUSE_DEPTH = 8;
 
-  static BrokerAnswer in(@Nullable Throwable seen) {
+  static BrokerAnswer fromException(@Nullable Throwable seen) {
     Throwable at = seen;
-    for (int depth = 0; at != null && depth < DEEPEST; depth++) {
+    for (int depth = 0; at != null && depth < MAX_CAUSE_DEPTH; depth++) {
       if (at instanceof ShutdownSignalException signal) {
         Method reason = signal.getReason();
         if (reason instanceof AMQP.Channel.Close close) {
-          return answer(close.getReplyCode(), close.getReplyText());
+          return fromReply(close.getReplyCode(), close.getReplyText());
         }
         if (reason instanceof AMQP.Connection.Close close) {
-          return answer(close.getReplyCode(), close.getReplyText());
+          return fromReply(close.getReplyCode(), close.getReplyText());
         }
       }
       at = at.getCause();
     }
-    return new BrokerAnswer(OptionalInt.empty(), words(seen, 0));
+    return new BrokerAnswer(OptionalInt.empty(), describeCauses(seen, 0));
   }
 
-  private static BrokerAnswer answer(int code, String text) {
+  private static BrokerAnswer fromReply(int code, String text) {
     return new BrokerAnswer(OptionalInt.of(code), code + " " + text);
   }
 
-  private static String words(@Nullable Throwable seen, int depth) {
+  private static String describeCauses(@Nullable Throwable seen, int depth) {
     if (seen == null) {
       return "nothing yet";
     }
@@ -46,7 +46,10 @@ record BrokerAnswer(OptionalInt code, String text) {
       return String.valueOf(none.getMessage());
     }
     Throwable cause = seen.getCause();
-    String why = cause == null || depth == DEEPEST ? "" : " (" + words(cause, depth + 1) + ")";
+    String why =
+        cause == null || depth == MAX_CAUSE_DEPTH
+            ? ""
+            : " (" + describeCauses(cause, depth + 1) + ")";
     String text = seen.getMessage() == null ? "" : ": " + seen.getMessage();
     return seen.getClass().getSimpleName() + text + why;
   }

@@ -21,48 +21,48 @@ import org.slf4j.LoggerFactory;
  */
 public final class ChannelBudget {
   private static final Logger log = LoggerFactory.getLogger(ChannelBudget.class);
-  private static final Pattern LIMIT =
+  private static final Pattern CHANNEL_LIMIT_PATTERN =
       Pattern.compile("number of channels opened .* limit of \\((\\d{1,9})\\)");
-  private static final int MOST_REQUESTS = 32;
+  private static final int MAX_REQUEST_CHANNELS = 32;
 
   /** This many tries are enough to halve each number of channels down to one. */
-  private static final int MOST_TRIES = 16;
+  private static final int MAX_TRIES = 16;
 
   /** The time for the broker to stop counting the channels of a closed connection. */
-  static final Duration RECOUNT = Duration.ofSeconds(1);
+  static final Duration RECOUNT_DELAY = Duration.ofSeconds(1);
 
   /** How long a limit refuses further consumers. After that it may have been raised. */
-  private static final Duration REMEMBERED = Duration.ofMinutes(1);
+  private static final Duration LIMIT_VALIDITY = Duration.ofMinutes(1);
 
-  private final List<Integer> consumers = new ArrayList<>();
+  private final List<Integer> subscriptionLaneCounts = new ArrayList<>();
 
-  private volatile int perConsumer;
-  private volatile int publishing;
-  private volatile int requests = MOST_REQUESTS;
-  private @Nullable Refusal last;
+  private volatile int channelsPerConsumer;
+  private volatile int publishingChannels;
+  private volatile int requestChannels = MAX_REQUEST_CHANNELS;
+  private @Nullable Refusal lastRefusal;
 
-  private record Refusal(int limit, String answer, long at) {
+  private record Refusal(int limit, String answer, long atNanos) {
     boolean isWithin(Duration span) {
-      return System.nanoTime() - at < span.toNanos();
+      return System.nanoTime() - atNanos < span.toNanos();
     }
   }
 
-  ChannelBudget(int perConsumer, int publishing) {
-    this.perConsumer = perConsumer;
-    this.publishing = publishing;
+  ChannelBudget(int channelsPerConsumer, int publishingChannels) {
+    this.channelsPerConsumer = channelsPerConsumer;
+    this.publishingChannels = publishingChannels;
   }
 
   /** The most channels for the lanes of one subscription, which needs one more to count members. */
-  int perConsumer() {
-    return perConsumer;
+  int channelsPerConsumer() {
+    return channelsPerConsumer;
   }
 
-  public int publishing() {
-    return publishing;
+  public int publishingChannels() {
+    return publishingChannels;
   }
 
-  int requests() {
-    return requests;
+  int requestChannels() {
+    return requestChannels;
   }
 
   /**
@@ -72,55 +72,63 @@ public final class ChannelBudget {
    *     the others again and again
    */
   public synchronized void requireRoom() {
-    if (last != null && last.isWithin(REMEMBERED) && 2 * consumers.size() + 2 > last.limit) {
-      throw tooFew(last.answer, null);
+    if (lastRefusal != null
+        && lastRefusal.isWithin(LIMIT_VALIDITY)
+        && 2 * subscriptionLaneCounts.size() + 2 > lastRefusal.limit) {
+      throw tooFewChannelsFailure(lastRefusal.answer, null);
     }
   }
 
-  synchronized void add(int lanes) {
-    consumers.add(lanes);
+  synchronized void addSubscription(int lanes) {
+    subscriptionLaneCounts.add(lanes);
   }
 
-  synchronized void remove(int lanes) {
-    consumers.remove(Integer.valueOf(lanes));
+  synchronized void removeSubscription(int lanes) {
+    subscriptionLaneCounts.remove(Integer.valueOf(lanes));
   }
 
   /**
    * Lowers the numbers of channels if a connection ended at a channel limit, and returns whether it
    * ended for that reason.
    */
-  synchronized boolean ended(@Nullable Throwable reason) {
+  synchronized boolean lowerIfLimitExceeded(@Nullable Throwable reason) {
     String answer = RabbitVerdicts.describe(reason);
-    Matcher named = LIMIT.matcher(answer);
+    Matcher named = CHANNEL_LIMIT_PATTERN.matcher(answer);
     if (!named.find()) {
       return false;
     }
-    if (last == null || !last.isWithin(RECOUNT)) {
-      lower(new Refusal(Integer.parseInt(named.group(1)), answer, System.nanoTime()));
+    if (lastRefusal == null || !lastRefusal.isWithin(RECOUNT_DELAY)) {
+      lowerChannelCounts(new Refusal(Integer.parseInt(named.group(1)), answer, System.nanoTime()));
     }
     return true;
   }
 
-  private void lower(Refusal refusal) {
-    requests = Math.max(1, Math.min(requests / 2, refusal.limit / 16));
-    publishing = Math.max(1, Math.min(publishing / 2, refusal.limit / 4));
-    int consuming = consumers.stream().mapToInt(lanes -> 1 + Math.min(lanes, perConsumer)).sum();
+  private void lowerChannelCounts(Refusal refusal) {
+    requestChannels = Math.max(1, Math.min(requestChannels / 2, refusal.limit / 16));
+    publishingChannels = Math.max(1, Math.min(publishingChannels / 2, refusal.limit / 4));
+    int consuming =
+        subscriptionLaneCounts.stream()
+            .mapToInt(lanes -> 1 + Math.min(lanes, channelsPerConsumer))
+            .sum();
     // Consumers are spared at first, since lanes on one channel cannot go to different members.
-    if (widest() > 1 && (last != null || consuming + publishing + requests > refusal.limit)) {
-      perConsumer = widest() / 2;
+    if (channelsOfLargestConsumer() > 1
+        && (lastRefusal != null
+            || consuming + publishingChannels + requestChannels > refusal.limit)) {
+      channelsPerConsumer = channelsOfLargestConsumer() / 2;
     }
-    last = refusal;
+    lastRefusal = refusal;
     log.warn(
         "RabbitMQ closed a connection: {}. Until this process ends, lanes share channels as with"
             + " consuming.channels={} and publishing.channels={}, which limits how far a group"
             + " scales out. Raise the limit, or set these properties to avoid the reconnect",
         refusal.answer,
-        perConsumer,
-        publishing);
+        channelsPerConsumer,
+        publishingChannels);
   }
 
-  private int widest() {
-    return Math.min(perConsumer, consumers.stream().max(Integer::compare).orElse(1));
+  private int channelsOfLargestConsumer() {
+    return Math.min(
+        channelsPerConsumer, subscriptionLaneCounts.stream().max(Integer::compare).orElse(1));
   }
 
   /**
@@ -128,28 +136,29 @@ public final class ChannelBudget {
    *
    * @throws TransportException NOT_STORED if the fewest are too many
    */
-  public <T> T fitting(Supplier<T> step) {
+  public <T> T retryWithFewerChannels(Supplier<T> step) {
     for (int tries = 1; ; tries++) {
-      boolean lastTry = tries == MOST_TRIES || (tries > 1 && isLowest());
+      boolean lastTry = tries == MAX_TRIES || (tries > 1 && isAtMinimum());
       try {
         return step.get();
       } catch (TransportException failure) {
-        if (failure.verdict() != Verdict.UNKNOWN || !ended(failure)) {
+        if (failure.verdict() != Verdict.UNKNOWN || !lowerIfLimitExceeded(failure)) {
           throw failure;
         }
         if (lastTry) {
-          throw tooFew(RabbitVerdicts.describe(failure), failure);
+          throw tooFewChannelsFailure(RabbitVerdicts.describe(failure), failure);
         }
       }
     }
   }
 
-  private synchronized boolean isLowest() {
-    return widest() == 1 && publishing == 1 && requests == 1;
+  private synchronized boolean isAtMinimum() {
+    return channelsOfLargestConsumer() == 1 && publishingChannels == 1 && requestChannels == 1;
   }
 
   /** The verdict is not REFUSED, since other processes may release their channels. */
-  private static TransportException tooFew(String answer, @Nullable Throwable cause) {
+  private static TransportException tooFewChannelsFailure(
+      String answer, @Nullable Throwable cause) {
     return new TransportException(
         Verdict.NOT_STORED,
         "RabbitMQ allows too few channels: "

@@ -34,7 +34,7 @@ public final class Channels implements AutoCloseable {
   }
 
   /** The most channels of a connection; that of AMQP if the broker sets no limit. */
-  public static int most(Connection connection) {
+  public static int maxChannels(Connection connection) {
     return connection.getChannelMax() == 0 ? 65_535 : connection.getChannelMax();
   }
 
@@ -53,24 +53,24 @@ public final class Channels implements AutoCloseable {
   /** Whether something exists; the broker's reply code 404 means that it does not. */
   public boolean exists(String what, Question question) {
     try {
-      attempt(question);
+      attemptRequest(question);
       return true;
     } catch (IOException | ShutdownSignalException e) {
-      if (RabbitVerdicts.code(e).orElse(0) == AMQP.NOT_FOUND) {
+      if (RabbitVerdicts.replyCode(e).orElse(0) == AMQP.NOT_FOUND) {
         return false;
       }
-      throw RabbitVerdicts.asking(what, e);
+      throw RabbitVerdicts.requestFailure(what, e);
     }
   }
 
   /** Whether a queue does not exist. A queue on a stopped node exists. */
   public boolean isDeleted(String queue) {
     try {
-      attempt(channel -> channel.queueDeclarePassive(queue));
+      attemptRequest(channel -> channel.queueDeclarePassive(queue));
       return false;
     } catch (IOException | ShutdownSignalException e) {
-      if (RabbitVerdicts.code(e).orElse(0) != AMQP.NOT_FOUND) {
-        throw RabbitVerdicts.asking("look for queue " + queue, e);
+      if (RabbitVerdicts.replyCode(e).orElse(0) != AMQP.NOT_FOUND) {
+        throw RabbitVerdicts.requestFailure("look for queue " + queue, e);
       }
       return RabbitVerdicts.describe(e).contains("no queue '");
     }
@@ -81,16 +81,16 @@ public final class Channels implements AutoCloseable {
    *
    * @throws TransportException with the broker's answer if it refuses
    */
-  public void run(String what, Question question) {
+  public void runRequest(String operation, Question question) {
     try {
-      attempt(question);
+      attemptRequest(question);
     } catch (IOException | ShutdownSignalException e) {
-      throw RabbitVerdicts.asking(what, e);
+      throw RabbitVerdicts.requestFailure(operation, e);
     }
   }
 
   /** Sends a request; a refusal is an exception of the client with a reply code. */
-  public void attempt(Question question) throws IOException {
+  public void attemptRequest(Question question) throws IOException {
     if (channel == null || !channel.isOpen()) {
       channel = open(connection);
     }

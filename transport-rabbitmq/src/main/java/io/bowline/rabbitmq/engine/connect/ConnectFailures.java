@@ -15,7 +15,7 @@ import javax.net.ssl.SSLException;
 
 /** Finds the {@link VerdictRule} for a failed connection, and what to do about it. */
 final class ConnectFailures {
-  private static final Map<VerdictRule, String> ADVICE =
+  private static final Map<VerdictRule, String> ADVICE_BY_RULE =
       Map.of(
           VerdictRule.WRONG_CREDENTIALS,
           "check user and password (or the certificate's name); guest may log in from the broker's"
@@ -35,16 +35,16 @@ final class ConnectFailures {
           "use amqps:// for a port with TLS");
 
   /** TLS alerts of a server that is failing or shutting down; all others would occur again. */
-  private static final Set<String> PASSING =
+  private static final Set<String> TRANSIENT_TLS_ALERTS =
       Set.of("internal_error", "user_canceled", "close_notify");
 
-  private static final String ALERT = "fatal alert: ";
+  private static final String TLS_ALERT_PREFIX = "fatal alert: ";
 
   private ConnectFailures() {}
 
   /** The exception to throw when no connection could be opened. */
-  static TransportException failure(String target, Throwable seen) {
-    VerdictRule row = row(seen);
+  static TransportException toTransportException(String target, Throwable seen) {
+    VerdictRule row = findRule(seen);
     boolean refused = row.verdict() == Verdict.REFUSED;
     return new TransportException(
         row.verdict(),
@@ -53,12 +53,13 @@ final class ConnectFailures {
                 : "No RabbitMQ at " + target + ": ")
             + RabbitVerdicts.describe(seen)
             + "; "
-            + ADVICE.getOrDefault(row, "check that one runs there and that the port is AMQP's"),
+            + ADVICE_BY_RULE.getOrDefault(
+                row, "check that one runs there and that the port is AMQP's"),
         seen);
   }
 
-  static VerdictRule row(Throwable seen) {
-    int code = RabbitVerdicts.code(seen).orElse(0);
+  static VerdictRule findRule(Throwable seen) {
+    int code = RabbitVerdicts.replyCode(seen).orElse(0);
     if (code == AMQP.NOT_ALLOWED) {
       // The same code is used for a connection limit, which is temporary.
       boolean limit = RabbitVerdicts.describe(seen).contains("limit");
@@ -72,7 +73,7 @@ final class ConnectFailures {
     }
     SSLException tls = Causes.find(seen, SSLException.class).orElse(null);
     if (tls != null) {
-      return tls(tls);
+      return findTlsRule(tls);
     }
     if (RabbitVerdicts.describe(seen).contains("No compatible authentication mechanism")) {
       return VerdictRule.NO_MECHANISM;
@@ -82,13 +83,15 @@ final class ConnectFailures {
         : VerdictRule.UNREACHABLE;
   }
 
-  private static VerdictRule tls(SSLException seen) {
+  private static VerdictRule findTlsRule(SSLException seen) {
     String text = String.valueOf(seen.getMessage());
     if (text.contains("Unsupported or unrecognized SSL message")) {
       return VerdictRule.NO_TLS;
     }
-    int alert = text.indexOf(ALERT);
-    boolean refusing = alert >= 0 && !PASSING.contains(text.substring(alert + ALERT.length()));
+    int alert = text.indexOf(TLS_ALERT_PREFIX);
+    boolean refusing =
+        alert >= 0
+            && !TRANSIENT_TLS_ALERTS.contains(text.substring(alert + TLS_ALERT_PREFIX.length()));
     boolean ours =
         Causes.include(seen, CertificateException.class) || text.contains("No appropriate");
     return refusing || ours ? VerdictRule.TLS_REFUSED : VerdictRule.UNREACHABLE;

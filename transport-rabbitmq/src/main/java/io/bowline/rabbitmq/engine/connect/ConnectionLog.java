@@ -25,25 +25,25 @@ final class ConnectionLog {
   }
 
   /** Why the broker blocks publishers, in its words; null if it does not. */
-  @Nullable String blocked() {
+  @Nullable String blockedReason() {
     return alarms.reason();
   }
 
-  void connected(String host, boolean again) {
+  void onConnected(String host, boolean isReconnect) {
     log.info("Connected to {} at {} for {}", target, host, role);
-    if (again) {
+    if (isReconnect) {
       events.restored(role);
     }
   }
 
-  void cannotConnect(Throwable seen) {
+  void onConnectFailed(Throwable seen) {
     if (warnings.allows("connect")) {
       String why = RabbitVerdicts.describe(seen);
       log.warn("Cannot connect to {} for {}, retrying: {}", target, role, why);
     }
   }
 
-  void lost(Throwable seen) {
+  void onLost(Throwable seen) {
     String why = RabbitVerdicts.describe(seen);
     events.lost(role, why);
     if (warnings.allows("lost")) {
@@ -51,8 +51,8 @@ final class ConnectionLog {
     }
   }
 
-  void blocked(String reason) {
-    alarms.raised(reason);
+  void onBlocked(String reason) {
+    alarms.onRaised(reason);
     if (warnings.allows("blocked")) {
       log.warn(
           "RabbitMQ at {} blocked the connection for {}: {}; nothing can be published until its"
@@ -63,13 +63,13 @@ final class ConnectionLog {
     }
   }
 
-  void unblocked() {
-    alarms.over();
+  void onUnblocked() {
+    alarms.clear();
     log.info("RabbitMQ at {} accepts messages again", target);
   }
 
   /** The connection ended, and with it the alarms reported on it. */
-  void over() {
-    alarms.over();
+  void onConnectionEnded() {
+    alarms.clear();
   }
 }

@@ -13,71 +13,74 @@ import java.util.Map;
  */
 public final class ConsumingConnections {
   private static final String ROLE = "consuming";
-  private static final int MOST_SPARE = 64;
+  private static final int MAX_SPARE_CHANNELS = 64;
 
   private final RabbitConnections connections;
   private final ChannelBudget budget;
-  private final SupervisedConnection first;
+  private final SupervisedConnection primaryConnection;
 
   /** The channels that subscriptions may open on each connection. */
-  private final Map<SupervisedConnection, Integer> reserved = new LinkedHashMap<>();
+  private final Map<SupervisedConnection, Integer> reservedChannels = new LinkedHashMap<>();
 
   private boolean closed;
 
   ConsumingConnections(RabbitConnections connections, ChannelBudget budget) {
     this.connections = connections;
     this.budget = budget;
-    this.first = new SupervisedConnection(connections, ROLE);
-    reserved.put(first, 0);
+    this.primaryConnection = new SupervisedConnection(connections, ROLE);
+    reservedChannels.put(primaryConnection, 0);
   }
 
   /** The connection that also carries the requests. */
-  public SupervisedConnection first() {
-    return first;
+  public SupervisedConnection primaryConnection() {
+    return primaryConnection;
   }
 
   /** The channels that are left for requests, and for those whose close is not answered yet. */
-  static int spare(Connection connection) {
-    return Math.max(1, Math.min(MOST_SPARE, Channels.most(connection) / 4));
+  static int spareChannels(Connection connection) {
+    return Math.max(1, Math.min(MAX_SPARE_CHANNELS, Channels.maxChannels(connection) / 4));
   }
 
   /** Reserves channels for a subscription, on a connection that may not be open yet. */
-  public Reservation reserve(int lanes, Duration patience) {
-    Connection open = first.await(patience);
-    return reserve(lanes, Channels.most(open) - spare(open));
+  public Reservation reserveChannels(int lanes, Duration connectTimeout) {
+    Connection open = primaryConnection.awaitConnection(connectTimeout);
+    return reserveChannels(lanes, Channels.maxChannels(open) - spareChannels(open));
   }
 
-  private synchronized Reservation reserve(int lanes, int capacity) {
-    budget.add(lanes);
-    int forLanes = Math.max(1, Math.min(Math.min(lanes, budget.perConsumer()), capacity - 1));
+  private synchronized Reservation reserveChannels(int lanes, int capacity) {
+    budget.addSubscription(lanes);
+    int forLanes =
+        Math.max(1, Math.min(Math.min(lanes, budget.channelsPerConsumer()), capacity - 1));
     SupervisedConnection chosen =
-        reserved.entrySet().stream()
+        reservedChannels.entrySet().stream()
             .filter(one -> closed || one.getValue() + forLanes + 1 <= capacity)
             .map(Map.Entry::getKey)
             .findFirst()
             .orElseGet(
-                () -> new SupervisedConnection(connections, ROLE + "-" + (reserved.size() + 1)));
-    reserved.merge(chosen, forLanes + 1, Integer::sum);
+                () ->
+                    new SupervisedConnection(
+                        connections, ROLE + "-" + (reservedChannels.size() + 1)));
+    reservedChannels.merge(chosen, forLanes + 1, Integer::sum);
     chosen.start();
     return new Reservation(chosen, lanes, forLanes);
   }
 
   /** Adds no more connections, and returns all for closing. */
-  synchronized List<SupervisedConnection> end() {
+  synchronized List<SupervisedConnection> beginClosing() {
     closed = true;
-    return List.copyOf(reserved.keySet());
+    return List.copyOf(reservedChannels.keySet());
   }
 
   /** The channels of one subscription: those of its lanes, and one that counts the members. */
   public final class Reservation {
     private final SupervisedConnection connection;
     private final int lanes;
-    private final int forLanes;
+    private final int laneChannels;
 
-    private Reservation(SupervisedConnection connection, int lanes, int forLanes) {
+    private Reservation(SupervisedConnection connection, int lanes, int laneChannels) {
       this.connection = connection;
       this.lanes = lanes;
-      this.forLanes = forLanes;
+      this.laneChannels = laneChannels;
     }
 
     public SupervisedConnection connection() {
@@ -85,15 +88,15 @@ public final class ConsumingConnections {
     }
 
     /** How many channels the lanes may use now. It never grows. */
-    public int forLanes() {
-      return Math.min(forLanes, budget.perConsumer());
+    public int laneChannels() {
+      return Math.min(laneChannels, budget.channelsPerConsumer());
     }
 
     /** Gives the reserved channels back. Must be called only once. */
     public void release() {
       synchronized (ConsumingConnections.this) {
-        budget.remove(lanes);
-        reserved.merge(connection, -forLanes - 1, Integer::sum);
+        budget.removeSubscription(lanes);
+        reservedChannels.merge(connection, -laneChannels - 1, Integer::sum);
       }
     }
   }

@@ -22,12 +22,12 @@ final class LoggingExceptions extends ForgivingExceptionHandler {
 
   @Override
   public void handleReturnListenerException(Channel channel, Throwable seen) {
-    end(channel, "return", seen);
+    logAndCloseChannel(channel, "return", seen);
   }
 
   @Override
   public void handleConfirmListenerException(Channel channel, Throwable seen) {
-    end(channel, "confirm", seen);
+    logAndCloseChannel(channel, "confirm", seen);
   }
 
   @Override
@@ -38,10 +38,10 @@ final class LoggingExceptions extends ForgivingExceptionHandler {
   @Override
   public void handleConsumerException(
       Channel channel, Throwable seen, Consumer consumer, String tag, String method) {
-    end(channel, method, seen);
+    logAndCloseChannel(channel, method, seen);
   }
 
-  private static void end(Channel channel, String callback, Throwable seen) {
+  private static void logAndCloseChannel(Channel channel, String callback, Throwable seen) {
     log.error("The {} callback of a channel failed; closing the channel", callback, seen);
     // The channel is closed on another thread: closing waits for an answer that this thread has
     // to read.

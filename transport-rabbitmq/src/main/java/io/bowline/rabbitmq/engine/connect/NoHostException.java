@@ -19,12 +19,12 @@ final class NoHostException extends IOException {
         seen.entrySet().stream()
             .map(each -> each.getKey() + " " + RabbitVerdicts.describe(each.getValue()))
             .collect(Collectors.joining(", ")),
-        mostSpecific(seen));
+        mostSpecificFailure(seen));
   }
 
-  private static Exception mostSpecific(Map<String, Exception> seen) {
+  private static Exception mostSpecificFailure(Map<String, Exception> seen) {
     return seen.values().stream()
-        .filter(each -> ConnectFailures.row(each).verdict() == Verdict.REFUSED)
+        .filter(each -> ConnectFailures.findRule(each).verdict() == Verdict.REFUSED)
         .findFirst()
         .orElseGet(() -> seen.values().iterator().next());
   }

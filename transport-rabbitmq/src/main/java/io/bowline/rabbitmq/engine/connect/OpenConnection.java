@@ -23,7 +23,7 @@ public record OpenConnection(Connection connection, @Nullable Socket socket, Str
    * Ends the connection at once, without notifying the broker. Messages in flight may be stored or
    * not.
    */
-  void cut() {
+  void closeSocket() {
     Socket end = socket;
     if (end == null) {
       return;

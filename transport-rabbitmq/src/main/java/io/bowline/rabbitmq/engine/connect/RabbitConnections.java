@@ -46,12 +46,12 @@ public final class RabbitConnections {
    * vanishes. The publishing connection lets the system fit its buffer to the link, since progress
    * inside it cannot be seen.
    */
-  private static final int SEND_BUFFER = 4 << 20;
+  private static final int SEND_BUFFER_BYTES = 4 << 20;
 
-  private static final String PUBLISHING = "publishing";
+  private static final String PUBLISHING_ROLE = "publishing";
 
   /** The largest message that RabbitMQ can be configured to deliver. */
-  private static final int LARGEST_DELIVERY = 512 << 20;
+  private static final int MAX_DELIVERY_BYTES = 512 << 20;
 
   private final RabbitSettings settings;
   private final ConnectionFactory factory;
@@ -63,10 +63,10 @@ public final class RabbitConnections {
 
   public RabbitConnections(RabbitSettings settings) {
     this.settings = settings;
-    this.factory = factory(settings);
+    this.factory = createConnectionFactory(settings);
     this.tls = RabbitTls.forAmqp(settings);
     this.budget = new ChannelBudget(settings.consumingChannels(), settings.publishingChannels());
-    this.publishing = new SupervisedConnection(this, PUBLISHING);
+    this.publishing = new SupervisedConnection(this, PUBLISHING_ROLE);
     this.deadLetters = new SupervisedConnection(this, "dead letters");
     this.consuming = new ConsumingConnections(this, budget);
   }
@@ -92,7 +92,7 @@ public final class RabbitConnections {
   }
 
   /** The hosts and the virtual host, for logs and error messages. */
-  String target() {
+  String describeTarget() {
     return settings.hostNames() + " virtual host " + settings.vhost();
   }
 
@@ -110,7 +110,7 @@ public final class RabbitConnections {
    */
   OpenConnection connect(String role, WriteBatch writes) throws IOException {
     List<Address> hosts = new ArrayList<>(settings.hosts());
-    if (!settings.listedOrder()) {
+    if (!settings.triesHostsInOrder()) {
       Collections.shuffle(hosts);
     }
     Map<String, Exception> seen = new LinkedHashMap<>();
@@ -118,38 +118,39 @@ public final class RabbitConnections {
     for (Address host : hosts) {
       RenewedLogin login = new RenewedLogin(present, settings::login);
       try {
-        OpenConnection opened = connect(host, role, writes, login);
+        OpenConnection opened = connectToHost(host, role, writes, login);
         opened.connection().addShutdownListener(reason -> login.close());
         return opened;
       } catch (IOException | TimeoutException | ShutdownSignalException e) {
         login.close();
-        seen.put(host.toString(), withReason(host, e));
+        seen.put(host.toString(), explainIfTlsPort(host, e));
       }
     }
     throw new NoHostException(seen);
   }
 
-  private OpenConnection connect(Address host, String role, WriteBatch writes, RenewedLogin login)
+  private OpenConnection connectToHost(
+      Address host, String role, WriteBatch writes, RenewedLogin login)
       throws IOException, TimeoutException {
     AtomicReference<Socket> socket = new AtomicReference<>();
     ConnectionFactory own = factory.clone();
     login.applyTo(own);
-    if (settings.tls()) {
-      own.useSslProtocol(tls.current());
+    if (settings.usesTls()) {
+      own.useSslProtocol(tls.reloadContext());
     } else {
-      own.setSocketFactory(writes.sockets());
+      own.setSocketFactory(writes.socketFactory());
     }
     own.setSocketConfigurator(
         fresh -> {
           socket.set(fresh);
-          configure(fresh, role);
+          configureSocket(fresh, role);
         });
     String name = settings.connectionName() + " " + role;
-    ExecutorService callbacks = onTheReadingThread();
+    ExecutorService callbacks = newSameThreadExecutor();
     // With TLS the host's name is needed to check the certificate; without TLS all its
     // addresses are tried.
     Connection opened =
-        settings.tls()
+        settings.usesTls()
             ? own.newConnection(callbacks, new ListAddressResolver(List.of(host)), name)
             : own.newConnection(callbacks, List.of(host), name);
     return new OpenConnection(opened, socket.get(), host.toString());
@@ -159,7 +160,7 @@ public final class RabbitConnections {
    * Runs the callbacks of consumers, none of which waits for the broker. With a pool, the client
    * would queue up to 1,000 messages of any size for each channel.
    */
-  private static ExecutorService onTheReadingThread() {
+  private static ExecutorService newSameThreadExecutor() {
     return new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>()) {
       @Override
       public void execute(Runnable callback) {
@@ -168,32 +169,32 @@ public final class RabbitConnections {
     };
   }
 
-  private void configure(Socket socket, String role) throws SocketException {
+  private void configureSocket(Socket socket, String role) throws SocketException {
     socket.setTcpNoDelay(true);
-    if (!role.equals(PUBLISHING)) {
-      socket.setSendBufferSize(SEND_BUFFER);
+    if (!role.equals(PUBLISHING_ROLE)) {
+      socket.setSendBufferSize(SEND_BUFFER_BYTES);
     }
-    if (socket instanceof SSLSocket secured && settings.verifyHostname()) {
-      RabbitTls.verifyHost(secured);
+    if (socket instanceof SSLSocket secured && settings.verifiesHostname()) {
+      RabbitTls.enableHostVerification(secured);
     }
   }
 
   /** Replaces the error of a TLS port, whose answer to AMQP is unreadable. */
-  private Exception withReason(Address host, Exception seen) {
+  private Exception explainIfTlsPort(Address host, Exception seen) {
     boolean unexplained =
-        !settings.tls()
-            && ConnectFailures.row(seen) == VerdictRule.UNREACHABLE
+        !settings.usesTls()
+            && ConnectFailures.findRule(seen) == VerdictRule.UNREACHABLE
             && !(seen instanceof ConnectException || seen instanceof UnknownHostException);
-    return unexplained && RabbitTls.isUsedAt(host, factory.getConnectionTimeout())
+    return unexplained && RabbitTls.isTlsPort(host, factory.getConnectionTimeout())
         ? new TlsPortException(seen)
         : seen;
   }
 
   public void close() {
-    List<SupervisedConnection> all = new ArrayList<>(consuming.end());
+    List<SupervisedConnection> all = new ArrayList<>(consuming.beginClosing());
     all.add(publishing);
     all.add(deadLetters);
-    AtOnce.each(all, SupervisedConnection::close);
+    AtOnce.runForEach(all, SupervisedConnection::close);
   }
 
   /**
@@ -201,16 +202,16 @@ public final class RabbitConnections {
    * because the client locks every channel, and a thread may be blocked in a write while it holds
    * one of the locks.
    */
-  void letGo(OpenConnection open) {
+  void closeWithTimeout(OpenConnection open) {
     Duration patience = settings.connectTimeout();
     int millis = (int) patience.toMillis();
     Thread closing = Threads.start("bowline-rabbitmq-close", () -> open.connection().abort(millis));
     if (!Threads.join(closing, patience)) {
-      open.cut();
+      open.closeSocket();
     }
   }
 
-  private static ConnectionFactory factory(RabbitSettings settings) {
+  private static ConnectionFactory createConnectionFactory(RabbitSettings settings) {
     ConnectionFactory factory = new ConnectionFactory();
 
     factory.setVirtualHost(settings.vhost());
@@ -218,16 +219,16 @@ public final class RabbitConnections {
     factory.setTopologyRecoveryEnabled(false);
     factory.setRequestedHeartbeat(settings.heartbeatSeconds());
     factory.setChannelRpcTimeout((int) settings.rpcTimeout().toMillis());
-    factory.setMaxInboundMessageBodySize(LARGEST_DELIVERY);
+    factory.setMaxInboundMessageBodySize(MAX_DELIVERY_BYTES);
     // Each host gets a part of the time, so that all are tried before the caller's limit.
     int share = (int) settings.connectTimeout().toMillis() / settings.hosts().size();
     factory.setConnectionTimeout(Math.max(500, share));
     factory.setHandshakeTimeout(Math.max(500, share));
     factory.setExceptionHandler(new LoggingExceptions());
-    factory.setThreadFactory(daemons());
+    factory.setThreadFactory(daemonThreadFactory());
     factory.setClientProperties(clientProperties());
 
-    if (settings.external()) {
+    if (settings.usesCertificateLogin()) {
       factory.setSaslConfig(DefaultSaslConfig.EXTERNAL);
     }
     return factory;
@@ -239,8 +240,8 @@ public final class RabbitConnections {
     return properties;
   }
 
-  private static ThreadFactory daemons() {
+  private static ThreadFactory daemonThreadFactory() {
     AtomicInteger count = new AtomicInteger();
-    return work -> Threads.daemon("bowline-rabbitmq-client-" + count.incrementAndGet(), work);
+    return work -> Threads.newDaemon("bowline-rabbitmq-client-" + count.incrementAndGet(), work);
   }
 }

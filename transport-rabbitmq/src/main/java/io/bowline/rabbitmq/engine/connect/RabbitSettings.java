@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /** The checked settings of an address, each with its default. Immutable. */
 public final class RabbitSettings {
   /** The most channels of a subscription: a connection has about 2,000 for all of them. */
-  public static final int MOST_CHANNELS = 64;
+  public static final int MAX_CHANNELS = 64;
 
   /** The default limit of a body: RabbitMQ 4's own {@code max_message_size}. */
   static final int MAX_MESSAGE_BYTES = 16 << 20;
@@ -36,16 +36,16 @@ public final class RabbitSettings {
    * This prefetch is enough for any rate; further messages would only wait longer if the handlers
    * become slow.
    */
-  private static final int USUAL_PREFETCH = 1000;
+  private static final int DEFAULT_PREFETCH = 1000;
 
   /** The scheme of addresses with TLS. */
   public static final String TLS_SCHEME = "amqps";
 
-  private static final int PORT = 5672;
+  private static final int DEFAULT_PORT = 5672;
   private static final int TLS_PORT = 5671;
 
   /** Each known property with its unit and default, for error messages. */
-  private static final Map<String, String> KNOWN =
+  private static final Map<String, String> KNOWN_PROPERTIES =
       new TreeMap<>(
           Map.ofEntries(
               Map.entry("heartbeat", "seconds between heartbeats, 10"),
@@ -93,29 +93,30 @@ public final class RabbitSettings {
    */
   public static RabbitSettings of(TransportConfig config) {
     for (String name : config.properties().keySet()) {
-      if (!KNOWN.containsKey(name) && !name.startsWith(QueueMapping.PREFIX)) {
-        throw refused("no property '" + name + "' is known to the RabbitMQ transport");
+      if (!KNOWN_PROPERTIES.containsKey(name) && !name.startsWith(QueueMapping.PROPERTY_PREFIX)) {
+        throw invalidSettingFailure(
+            "no property '" + name + "' is known to the RabbitMQ transport");
       }
     }
     RabbitSettings settings =
-        new RabbitSettings(config.properties(TypedText.values(config.properties())));
+        new RabbitSettings(config.properties(TypedText.cleanValues(config.properties())));
     settings.hosts();
     settings.heartbeatSeconds();
-    settings.prefetch();
+    settings.maxPrefetch();
     settings.prefetchDiskBytes();
     settings.rpcTimeout();
-    settings.foreignLanes();
-    settings.queuesExpire();
+    settings.foreignExchangeLanes();
+    settings.queueExpiry();
     if (settings.maxOutstandingBytes() < settings.maxMessageBytes()) {
-      throw refused("max.outstanding.bytes must be at least max.message.bytes");
+      throw invalidSettingFailure("max.outstanding.bytes must be at least max.message.bytes");
     }
     settings.maxOutstandingMessages();
     settings.writeTimeout();
     settings.consumingChannels();
     settings.publishingChannels();
     settings.publishingWindow();
-    settings.listedOrder();
-    settings.external();
+    settings.triesHostsInOrder();
+    settings.usesCertificateLogin();
     settings.checkTls();
     return settings;
   }
@@ -126,57 +127,60 @@ public final class RabbitSettings {
 
   /** The hosts as {@code host:port}, for logs and error messages. */
   public List<String> hostNames() {
-    return address().hosts(tls() ? TLS_PORT : PORT);
+    return address().hosts(usesTls() ? TLS_PORT : DEFAULT_PORT);
   }
 
   /** Whether hosts are tried in the listed order, instead of a random one. */
-  boolean listedOrder() {
-    return choice("address.order", "random", "listed").equals("listed");
+  boolean triesHostsInOrder() {
+    return choiceProperty("address.order", "random", "listed").equals("listed");
   }
 
-  boolean tls() {
+  boolean usesTls() {
     return address().scheme().equals(TLS_SCHEME);
   }
 
   /** Whether the broker uses the name in our certificate as the user. */
-  boolean external() {
-    return choice("sasl.mechanism", "PLAIN", "EXTERNAL").equals("EXTERNAL");
+  boolean usesCertificateLogin() {
+    return choiceProperty("sasl.mechanism", "PLAIN", "EXTERNAL").equals("EXTERNAL");
   }
 
-  boolean verifyHostname() {
-    return choice("ssl.verify.hostname", "true", "false").equals("true");
+  boolean verifiesHostname() {
+    return choiceProperty("ssl.verify.hostname", "true", "false").equals("true");
   }
 
   /** The trusted authorities, or null for the JVM's. */
   public @Nullable KeyStoreFile trustStore() {
-    return store("ssl.trust.store");
+    return parseKeyStoreFile("ssl.trust.store");
   }
 
   /** Our own certificate, or null for none. */
   public @Nullable KeyStoreFile keyStore() {
-    return store("ssl.key.store");
+    return parseKeyStoreFile("ssl.key.store");
   }
 
-  private @Nullable KeyStoreFile store(String name) {
+  private @Nullable KeyStoreFile parseKeyStoreFile(String name) {
     String file = config.properties().get(name);
-    String type = choice(name + ".type", "PKCS12", "JKS", "PEM");
+    String type = choiceProperty(name + ".type", "PKCS12", "JKS", "PEM");
     String password = config.properties().getOrDefault(name + ".password", "");
     return file == null ? null : new KeyStoreFile(name, file, type, password);
   }
 
   private void checkTls() {
-    boolean verified = verifyHostname();
+    boolean verified = verifiesHostname();
     boolean stores = trustStore() != null || keyStore() != null;
-    if (!tls() && (stores || !verified || external())) {
-      throw refused("ssl.… and sasl.mechanism=EXTERNAL need an amqps:// address");
+    if (!usesTls() && (stores || !verified || usesCertificateLogin())) {
+      throw invalidSettingFailure("ssl.… and sasl.mechanism=EXTERNAL need an amqps:// address");
     }
-    if (external() && config.credentials().isPresent() && management().isEmpty()) {
-      throw refused(
+    if (usesCertificateLogin()
+        && config.credentials().isPresent()
+        && managementAddress().isEmpty()) {
+      throw invalidSettingFailure(
           "sasl.mechanism=EXTERNAL logs in by certificate: remove it or the supplier of"
               + " credentials");
     }
-    if (external() && keyStore() == null) {
-      throw refused("sasl.mechanism=EXTERNAL needs ssl.key.store, whose name is the user");
+    if (usesCertificateLogin() && keyStore() == null) {
+      throw invalidSettingFailure(
+          "sasl.mechanism=EXTERNAL needs ssl.key.store, whose name is the user");
     }
   }
 
@@ -208,7 +212,7 @@ public final class RabbitSettings {
   }
 
   /** The address of the management API, if configured. */
-  public Optional<String> management() {
+  public Optional<String> managementAddress() {
     return Optional.ofNullable(config.properties().get("management"));
   }
 
@@ -225,7 +229,7 @@ public final class RabbitSettings {
   }
 
   int heartbeatSeconds() {
-    return number("heartbeat", 10, 1, 3600);
+    return intProperty("heartbeat", 10, 1, 3600);
   }
 
   String connectionName() {
@@ -233,13 +237,13 @@ public final class RabbitSettings {
   }
 
   /** The most unsettled messages of one lane. */
-  public int prefetch() {
-    return number("prefetch", MAX_PREFETCH, 1, MAX_PREFETCH);
+  public int maxPrefetch() {
+    return intProperty("prefetch", MAX_PREFETCH, 1, MAX_PREFETCH);
   }
 
   /** The limit of the {@link SpillFiles} of all subscriptions. */
   public long prefetchDiskBytes() {
-    return (long) number("prefetch.disk.mib", 4096, 0, 1 << 20) << 20;
+    return (long) intProperty("prefetch.disk.mib", 4096, 0, 1 << 20) << 20;
   }
 
   /**
@@ -247,7 +251,7 @@ public final class RabbitSettings {
    * changed.
    */
   public int usualPrefetch() {
-    return number("prefetch", USUAL_PREFETCH, 1, MAX_PREFETCH);
+    return intProperty("prefetch", DEFAULT_PREFETCH, 1, MAX_PREFETCH);
   }
 
   /**
@@ -255,29 +259,29 @@ public final class RabbitSettings {
    * leaving a group.
    */
   Duration rpcTimeout() {
-    Duration asked = Duration.ofMillis(number("channel.rpc.timeout", 10_000, 100, 600_000));
+    Duration asked = Duration.ofMillis(intProperty("channel.rpc.timeout", 10_000, 100, 600_000));
     return asked.compareTo(connectTimeout()) < 0 ? asked : connectTimeout();
   }
 
   /** The longest that a write may last without progress before the connection is cut. */
   public Duration writeTimeout() {
-    long millis = number("write.timeout", 0, 100, 600_000);
+    long millis = intProperty("write.timeout", 0, 100, 600_000);
     return Duration.ofMillis(millis > 0 ? millis : Math.max(10_000, confirmTimeout().toMillis()));
   }
 
   /** The most channels for the lanes of one subscription. */
   int consumingChannels() {
-    return number("consuming.channels", MOST_CHANNELS, 1, MOST_CHANNELS);
+    return intProperty("consuming.channels", MAX_CHANNELS, 1, MAX_CHANNELS);
   }
 
   /** The most channels of the publishing connection. */
   int publishingChannels() {
-    return number("publishing.channels", 1024, 1, 65_535);
+    return intProperty("publishing.channels", 1024, 1, 65_535);
   }
 
   /** The most unanswered messages of a lane; see {@code PendingConfirms} for the default. */
   public int publishingWindow() {
-    return number("publishing.window", 200, 1, 100_000);
+    return intProperty("publishing.window", 200, 1, 100_000);
   }
 
   public BrokerEvents events() {
@@ -285,35 +289,35 @@ public final class RabbitSettings {
   }
 
   public int maxMessageBytes() {
-    return number("max.message.bytes", MAX_MESSAGE_BYTES, 1, 512 << 20);
+    return intProperty("max.message.bytes", MAX_MESSAGE_BYTES, 1, 512 << 20);
   }
 
   public int maxOutstandingMessages() {
-    return number("max.outstanding.messages", 50_000, 1, 10_000_000);
+    return intProperty("max.outstanding.messages", 50_000, 1, 10_000_000);
   }
 
   public int maxOutstandingBytes() {
-    return number("max.outstanding.bytes", 128 << 20, 1, Integer.MAX_VALUE);
+    return intProperty("max.outstanding.bytes", 128 << 20, 1, Integer.MAX_VALUE);
   }
 
   /** After how long new queues of groups are deleted if they are unused; empty for never. */
-  public Optional<Duration> queuesExpire() {
-    int millis = number("queues.expire", 0, 1_000, 86_400_000);
+  public Optional<Duration> queueExpiry() {
+    int millis = intProperty("queues.expire", 0, 1_000, 86_400_000);
     return millis == 0 ? Optional.empty() : Optional.of(Duration.ofMillis(millis));
   }
 
-  public QueueMapping mapping() {
+  public QueueMapping queueMapping() {
     return mapping;
   }
 
-  public int foreignLanes() {
-    return number("lanes", 1, 1, TopicSpec.MAX_LANES);
+  public int foreignExchangeLanes() {
+    return intProperty("lanes", 1, 1, TopicSpec.MAX_LANES);
   }
 
-  private int number(String name, int standard, int least, int most) {
+  private int intProperty(String name, int defaultValue, int least, int most) {
     String text = config.properties().get(name);
     if (text == null) {
-      return standard;
+      return defaultValue;
     }
     try {
       int value = Integer.parseInt(text);
@@ -323,25 +327,30 @@ public final class RabbitSettings {
     } catch (NumberFormatException notANumber) {
       // The error is reported below without the value, which may be meant for another property.
     }
-    throw refused("'" + name + "' must be a whole number from " + least + " to " + most);
+    throw invalidSettingFailure(
+        "'" + name + "' must be a whole number from " + least + " to " + most);
   }
 
-  private String choice(String name, String standard, String... others) {
+  private String choiceProperty(String name, String defaultValue, String... others) {
     String chosen = config.properties().get(name);
-    if (chosen == null || chosen.equalsIgnoreCase(standard)) {
-      return standard;
+    if (chosen == null || chosen.equalsIgnoreCase(defaultValue)) {
+      return defaultValue;
     }
     for (String other : others) {
       if (chosen.equalsIgnoreCase(other)) {
         return other;
       }
     }
-    throw refused("'" + name + "' must be " + standard + " or " + String.join(" or ", others));
+    throw invalidSettingFailure(
+        "'" + name + "' must be " + defaultValue + " or " + String.join(" or ", others));
   }
 
-  private static TransportException refused(String what) {
+  private static TransportException invalidSettingFailure(String what) {
     return new TransportException(
         Verdict.REFUSED,
-        "Cannot open a RabbitMQ address: " + what + "; the known properties are " + KNOWN);
+        "Cannot open a RabbitMQ address: "
+            + what
+            + "; the known properties are "
+            + KNOWN_PROPERTIES);
   }
 }

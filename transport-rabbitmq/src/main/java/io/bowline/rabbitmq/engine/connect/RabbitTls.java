@@ -26,16 +26,16 @@ import org.slf4j.LoggerFactory;
 public final class RabbitTls {
   private static final Logger log = LoggerFactory.getLogger(RabbitTls.class);
 
-  private final Supplier<SSLContext> files;
+  private final Supplier<SSLContext> contextLoader;
   private final OncePerMinute warnings = new OncePerMinute();
-  private volatile @Nullable SSLContext last;
+  private volatile @Nullable SSLContext lastContext;
 
-  private RabbitTls(Supplier<SSLContext> files) {
-    this.files = files;
+  private RabbitTls(Supplier<SSLContext> contextLoader) {
+    this.contextLoader = contextLoader;
   }
 
   static RabbitTls forAmqp(RabbitSettings settings) {
-    return new RabbitTls(() -> context(settings.trustStore(), settings.keyStore()));
+    return new RabbitTls(() -> createContext(settings.trustStore(), settings.keyStore()));
   }
 
   /**
@@ -43,7 +43,7 @@ public final class RabbitTls {
    * public certificate often serves the API.
    */
   public static RabbitTls forManagement(RabbitSettings settings) {
-    return new RabbitTls(() -> context(settings.trustStore(), settings.keyStore(), true));
+    return new RabbitTls(() -> createContext(settings.trustStore(), settings.keyStore(), true));
   }
 
   /**
@@ -52,13 +52,13 @@ public final class RabbitTls {
    *
    * @throws TransportException REFUSED if they were never readable
    */
-  public SSLContext current() {
+  public SSLContext reloadContext() {
     try {
-      SSLContext read = files.get();
-      last = read;
+      SSLContext read = contextLoader.get();
+      lastContext = read;
       return read;
     } catch (TransportException unreadable) {
-      SSLContext earlier = last;
+      SSLContext earlier = lastContext;
       if (earlier == null) {
         throw unreadable;
       }
@@ -74,17 +74,17 @@ public final class RabbitTls {
    *
    * @throws TransportException REFUSED if one cannot be read, naming it
    */
-  static SSLContext context(@Nullable KeyStoreFile trust, @Nullable KeyStoreFile key) {
-    return context(trust, key, false);
+  static SSLContext createContext(@Nullable KeyStoreFile trust, @Nullable KeyStoreFile key) {
+    return createContext(trust, key, false);
   }
 
-  private static SSLContext context(
-      @Nullable KeyStoreFile trust, @Nullable KeyStoreFile key, boolean alsoOfJvm) {
+  private static SSLContext createContext(
+      @Nullable KeyStoreFile trust, @Nullable KeyStoreFile key, boolean trustJvmAuthorities) {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       TrustManagerFactory trusted = KeyStoreFile.trusting(trust);
-      if (alsoOfJvm) {
-        trusted.init(authorities(trusted, KeyStoreFile.trusting(null)));
+      if (trustJvmAuthorities) {
+        trusted.init(mergeAuthorities(trusted, KeyStoreFile.trusting(null)));
       }
       KeyManagerFactory own = null;
       if (key != null) {
@@ -99,7 +99,7 @@ public final class RabbitTls {
     }
   }
 
-  private static KeyStore authorities(TrustManagerFactory... sources)
+  private static KeyStore mergeAuthorities(TrustManagerFactory... sources)
       throws GeneralSecurityException, IOException {
     KeyStore all = KeyStore.getInstance("PKCS12");
     all.load(null, null);
@@ -113,15 +113,15 @@ public final class RabbitTls {
   }
 
   /** Makes a TLS socket verify that the certificate belongs to the requested host. */
-  static void verifyHost(SSLSocket socket) {
+  static void enableHostVerification(SSLSocket socket) {
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     socket.setSSLParameters(parameters);
   }
 
   /** Whether a port uses TLS. Checks no certificate, and sends no secret. */
-  static boolean isUsedAt(Address host, int timeoutMillis) {
-    try (SSLSocket socket = (SSLSocket) trustingAll().getSocketFactory().createSocket()) {
+  static boolean isTlsPort(Address host, int timeoutMillis) {
+    try (SSLSocket socket = (SSLSocket) createTrustAllContext().getSocketFactory().createSocket()) {
       socket.connect(host.toInetSocketAddress(host.getPort()), timeoutMillis);
       socket.setSoTimeout(timeoutMillis);
       socket.startHandshake();
@@ -132,7 +132,7 @@ public final class RabbitTls {
     }
   }
 
-  private static SSLContext trustingAll() throws GeneralSecurityException {
+  private static SSLContext createTrustAllContext() throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(null, new TrustManager[] {new TrustAllForProbe()}, null);
     return context;

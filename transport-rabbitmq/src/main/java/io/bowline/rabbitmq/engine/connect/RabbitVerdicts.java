@@ -20,18 +20,18 @@ public final class RabbitVerdicts {
   /**
    * Matches a reply such as "message size 20971520 is larger than configured max size 16777216".
    */
-  private static final Pattern TOO_LARGE =
+  private static final Pattern TOO_LARGE_PATTERN =
       Pattern.compile("message size (\\d+) is larger than (?:configured )?max size (\\d+)");
 
   private RabbitVerdicts() {}
 
   /** The failure of a message that the broker has returned. */
-  public static TransportException returned(Outgoing message, int code, String text) {
+  public static TransportException returnedFailure(Outgoing message, int code, String text) {
     if (code != AMQP.NO_ROUTE) {
       String seen = "was returned: " + code + " " + text;
-      return failed(VerdictRule.RETURNED, message, seen, "look it up");
+      return sendFailure(VerdictRule.RETURNED, message, seen, "look it up");
     }
-    return failed(
+    return sendFailure(
         VerdictRule.UNROUTABLE,
         message,
         "was returned as unroutable (312 " + text + ")",
@@ -41,21 +41,21 @@ public final class RabbitVerdicts {
   }
 
   /** The failure of a message that the broker returned from an exchange that routes by tags. */
-  public static TransportException unboundTag(Outgoing message) {
+  public static TransportException unboundTagFailure(Outgoing message) {
     String tag = message.tag();
-    return failed(
+    return sendFailure(
         VerdictRule.UNBOUND_TAG,
         message,
         tag == null
             ? "was returned as unroutable: it has no tag, and the exchange routes by tags"
             : "was returned as unroutable: no queue is bound for its tag '%s'"
-                .formatted(UserText.escaped(tag)),
+                .formatted(UserText.escape(tag)),
         "check the tag, bind a queue for it, or give the exchange an alternate exchange");
   }
 
   /** The failure of a message that a queue refused. */
-  public static TransportException nacked(Outgoing message) {
-    return failed(
+  public static TransportException nackFailure(Outgoing message) {
+    return sendFailure(
         VerdictRule.NACKED,
         message,
         "was refused by a queue (basic.nack)",
@@ -65,16 +65,17 @@ public final class RabbitVerdicts {
   }
 
   /** The failure of a message whose channel or connection ended before the answer. */
-  public static TransportException cut(Outgoing message, ShutdownSignalException reason) {
-    VerdictRule row = end(reason);
+  public static TransportException channelEndedFailure(
+      Outgoing message, ShutdownSignalException reason) {
+    VerdictRule row = ruleForShutdown(reason);
     if (row == VerdictRule.CHANNEL_CLOSED && provesTooLarge(message, reason)) {
-      return failed(
+      return sendFailure(
           VerdictRule.TOO_LARGE,
           message,
           "is larger than RabbitMQ takes: " + describe(reason),
           "raise max_message_size there, or send a reference instead");
     }
-    return failed(
+    return sendFailure(
         row,
         message,
         "was in flight when its channel to RabbitMQ ended: " + describe(reason),
@@ -82,9 +83,9 @@ public final class RabbitVerdicts {
   }
 
   /** The rule that applies to the sends in flight when a channel ends for this reason. */
-  static VerdictRule end(ShutdownSignalException reason) {
+  static VerdictRule ruleForShutdown(ShutdownSignalException reason) {
     if (reason.isInitiatedByApplication()) {
-      return writing(reason.getCause());
+      return ruleForLocalClose(reason.getCause());
     }
     if (reason.getReason() instanceof AMQP.Channel.Close) {
       return VerdictRule.CHANNEL_CLOSED;
@@ -94,7 +95,7 @@ public final class RabbitVerdicts {
         : VerdictRule.CONNECTION_LOST;
   }
 
-  private static VerdictRule writing(@Nullable Throwable why) {
+  private static VerdictRule ruleForLocalClose(@Nullable Throwable why) {
     if (why instanceof StuckWriteException) {
       return VerdictRule.WRITE_STUCK;
     }
@@ -107,8 +108,9 @@ public final class RabbitVerdicts {
    * The failure of a channel's last message, when the broker closed the channel because of that
    * message's exchange.
    */
-  public static TransportException forbidden(Outgoing message, ShutdownSignalException reason) {
-    return failed(
+  public static TransportException exchangeRefusedFailure(
+      Outgoing message, ShutdownSignalException reason) {
+    return sendFailure(
         VerdictRule.EXCHANGE_REFUSED,
         message,
         "was refused: " + describe(reason),
@@ -119,8 +121,8 @@ public final class RabbitVerdicts {
    * The failure of a message that waited behind a failed one; {@code trouble} is the reason why
    * sends wait.
    */
-  public static TransportException behind(Outgoing message, String trouble) {
-    return failed(
+  public static TransportException behindFailedSendFailure(Outgoing message, String trouble) {
+    return sendFailure(
         VerdictRule.BEHIND,
         message,
         "was not written when an earlier one of its lane failed" + trouble,
@@ -128,17 +130,17 @@ public final class RabbitVerdicts {
   }
 
   /** The failure of a message whose body exceeds a known limit. */
-  public static TransportException tooLarge(Outgoing message, int largest) {
-    return failed(
+  public static TransportException tooLargeFailure(Outgoing message, int maxBodyBytes) {
+    return sendFailure(
         VerdictRule.NOT_ALLOWED,
         message,
-        "has " + message.body().length + " bytes, and the largest body is " + largest,
+        "has " + message.body().length + " bytes, and the largest body is " + maxBodyBytes,
         "raise max.message.bytes and RabbitMQ's max_message_size, or send a reference instead");
   }
 
   /** The failure of a message that the client cannot encode. */
-  public static TransportException unwritable(Outgoing message, IllegalArgumentException why) {
-    return failed(
+  public static TransportException encodingFailure(Outgoing message, IllegalArgumentException why) {
+    return sendFailure(
         VerdictRule.UNWRITABLE,
         message,
         "cannot be written: " + why.getMessage(),
@@ -146,8 +148,9 @@ public final class RabbitVerdicts {
   }
 
   /** The failure of a message that was published, but that the broker did not answer in time. */
-  public static TransportException late(Outgoing message, Duration waited, String trouble) {
-    return failed(
+  public static TransportException confirmTimeoutFailure(
+      Outgoing message, Duration waited, String trouble) {
+    return sendFailure(
         VerdictRule.LATE,
         message,
         "was published, but neither it nor an earlier message was confirmed for "
@@ -160,9 +163,9 @@ public final class RabbitVerdicts {
    * The failure of a message that timed out in the queue of the publisher, the only thread that
    * writes.
    */
-  public static TransportException neverPublished(
+  public static TransportException neverPublishedFailure(
       Outgoing message, Duration waited, Trouble whileWaiting) {
-    return failed(
+    return sendFailure(
         whileWaiting.blocked() ? VerdictRule.BLOCKED : VerdictRule.UNPUBLISHED,
         message,
         "could not be published within " + waited + whileWaiting.text(),
@@ -179,8 +182,8 @@ public final class RabbitVerdicts {
   public record Trouble(boolean blocked, String text) {}
 
   /** The failure of a message that found too many sends in flight. */
-  public static TransportException full(Outgoing message, String bound) {
-    return failed(
+  public static TransportException queueFullFailure(Outgoing message, String bound) {
+    return sendFailure(
         VerdictRule.FULL,
         message,
         "found the send queue full (" + bound + ")",
@@ -188,8 +191,8 @@ public final class RabbitVerdicts {
   }
 
   /** The exception for a request or declaration that failed. */
-  public static TransportException asking(String what, Throwable seen) {
-    int code = code(seen).orElse(0);
+  public static TransportException requestFailure(String operation, Throwable seen) {
+    int code = replyCode(seen).orElse(0);
     boolean refused =
         code == AMQP.NOT_FOUND
             || code == AMQP.ACCESS_REFUSED
@@ -198,7 +201,7 @@ public final class RabbitVerdicts {
     return new TransportException(
         refused ? Verdict.REFUSED : Verdict.UNKNOWN,
         "RabbitMQ was asked to "
-            + what
+            + operation
             + " and answered: "
             + describe(seen)
             + (code == AMQP.ACCESS_REFUSED ? "; grant it by rabbitmqctl set_permissions" : ""),
@@ -207,46 +210,46 @@ public final class RabbitVerdicts {
 
   /** Whether the broker refused a request for lack of a permission. */
   public static boolean isForbidden(Throwable seen) {
-    return code(seen).orElse(0) == AMQP.ACCESS_REFUSED;
+    return replyCode(seen).orElse(0) == AMQP.ACCESS_REFUSED;
   }
 
   /** The reply code of the broker, if it sent one. */
-  public static OptionalInt code(@Nullable Throwable seen) {
-    return BrokerAnswer.in(seen).code();
+  public static OptionalInt replyCode(@Nullable Throwable seen) {
+    return BrokerAnswer.fromException(seen).code();
   }
 
   /** The reply text of the broker, or the client's message. */
   public static String describe(@Nullable Throwable seen) {
-    return BrokerAnswer.in(seen).text();
+    return BrokerAnswer.fromException(seen).text();
   }
 
   /** The broker's limit for a body, if it closed the channel over a larger one. */
-  public static OptionalInt largestTaken(ShutdownSignalException reason) {
-    Matcher found = TOO_LARGE.matcher(describe(reason));
-    return code(reason).orElse(0) == AMQP.PRECONDITION_FAILED && found.find()
+  public static OptionalInt parseMaxBodyBytes(ShutdownSignalException reason) {
+    Matcher found = TOO_LARGE_PATTERN.matcher(describe(reason));
+    return replyCode(reason).orElse(0) == AMQP.PRECONDITION_FAILED && found.find()
         ? OptionalInt.of((int) Math.min(Integer.MAX_VALUE, Long.parseLong(found.group(2))))
         : OptionalInt.empty();
   }
 
   /** Whether the broker closed the channel over this exchange: missing, or not allowed. */
-  public static boolean names(ShutdownSignalException reason, String exchange) {
-    int code = code(reason).orElse(0);
+  public static boolean isCausedByExchange(ShutdownSignalException reason, String exchange) {
+    int code = replyCode(reason).orElse(0);
     String shown = exchange.equals(RabbitNames.DEFAULT_EXCHANGE) ? "amq.default" : exchange;
     return (code == AMQP.NOT_FOUND || code == AMQP.ACCESS_REFUSED)
         && describe(reason).contains("exchange '" + shown + "'");
   }
 
   private static boolean provesTooLarge(Outgoing message, ShutdownSignalException reason) {
-    OptionalInt taken = largestTaken(reason);
+    OptionalInt taken = parseMaxBodyBytes(reason);
     return taken.isPresent() && message.body().length > taken.getAsInt();
   }
 
   /** The failure of a send, with the verdict of a rule. */
-  public static TransportException failed(
+  public static TransportException sendFailure(
       VerdictRule row, Outgoing message, String seen, String advice) {
     String text =
         "Message "
-            + UserText.escaped(message.messageId())
+            + UserText.escape(message.messageId())
             + " to "
             + message.topic()
             + ", lane "
@@ -258,7 +261,7 @@ public final class RabbitVerdicts {
     if (row == VerdictRule.UNBOUND_TAG) {
       return TransportException.unroutable(text);
     }
-    return row.isOfMessage()
+    return row.isMessageFault()
         ? TransportException.ofMessage(text, null)
         : new TransportException(row.verdict(), text);
   }

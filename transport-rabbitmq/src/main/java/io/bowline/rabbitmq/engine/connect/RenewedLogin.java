@@ -22,18 +22,18 @@ final class RenewedLogin implements CredentialsProvider {
   private static final Logger log = LoggerFactory.getLogger(RenewedLogin.class);
 
   /** The client counts delays in whole seconds. */
-  private static final Duration SHORTEST_DELAY = Duration.ofSeconds(1);
+  private static final Duration MIN_REFRESH_DELAY = Duration.ofSeconds(1);
 
   /** The delay after a login that has expired, or that names no expiry any more. */
-  private static final Duration WITHOUT_EXPIRY = Duration.ofSeconds(30);
+  private static final Duration DELAY_WITHOUT_EXPIRY = Duration.ofSeconds(30);
 
-  private static final Duration LONGEST_DELAY = Duration.ofDays(1);
+  private static final Duration MAX_REFRESH_DELAY = Duration.ofDays(1);
 
   private final Supplier<Credentials> supplier;
 
   /** The timer of the renewals. It starts its thread only for a login with an expiry. */
   private final ScheduledThreadPoolExecutor timer =
-      new ScheduledThreadPoolExecutor(1, Threads.daemons("bowline-rabbitmq-login"));
+      new ScheduledThreadPoolExecutor(1, Threads.daemonFactory("bowline-rabbitmq-login"));
 
   private volatile Credentials login;
 
@@ -47,7 +47,7 @@ final class RenewedLogin implements CredentialsProvider {
     factory.setCredentialsRefreshService(
         new DefaultCredentialsRefreshServiceBuilder()
             .scheduler(timer)
-            .refreshDelayStrategy(RenewedLogin::delay)
+            .refreshDelayStrategy(RenewedLogin::refreshDelay)
             .build());
   }
 
@@ -55,13 +55,14 @@ final class RenewedLogin implements CredentialsProvider {
    * A login is renewed after half of its remaining time, so that a supplier that fails or caches is
    * asked several times.
    */
-  private static Duration delay(@Nullable Duration left) {
+  private static Duration refreshDelay(@Nullable Duration left) {
     if (left == null || left.isNegative()) {
-      return WITHOUT_EXPIRY;
+      return DELAY_WITHOUT_EXPIRY;
     }
     return Duration.ofSeconds(
         Math.max(
-            SHORTEST_DELAY.toSeconds(), Math.min(left.toSeconds() / 2, LONGEST_DELAY.toSeconds())));
+            MIN_REFRESH_DELAY.toSeconds(),
+            Math.min(left.toSeconds() / 2, MAX_REFRESH_DELAY.toSeconds())));
   }
 
   @Override

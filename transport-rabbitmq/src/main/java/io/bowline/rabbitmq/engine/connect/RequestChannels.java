@@ -17,32 +17,32 @@ import java.util.function.Function;
  * open, since opening and closing one costs two round trips. Thread-safe.
  */
 public final class RequestChannels {
-  private static final int MOST_IDLE = 8;
+  private static final int MAX_IDLE_CHANNELS = 8;
 
   private final SupervisedConnection connection;
   private final ChannelBudget budget;
-  private final Duration patience;
+  private final Duration timeout;
   private final ReentrantLock lock = new ReentrantLock(true);
-  private final Condition freed = lock.newCondition();
-  private final Deque<Channels> idle = new ArrayDeque<>();
-  private int busy;
+  private final Condition channelFreed = lock.newCondition();
+  private final Deque<Channels> idleChannels = new ArrayDeque<>();
+  private int busyCount;
 
-  public RequestChannels(SupervisedConnection connection, ChannelBudget budget, Duration patience) {
+  public RequestChannels(SupervisedConnection connection, ChannelBudget budget, Duration timeout) {
     this.connection = connection;
     this.budget = budget;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /**
    * Runs requests on a pooled channel. The function may be repeated, and must not call this method.
    */
-  public <T> T ask(String what, Function<Channels, T> question) {
-    return budget.fitting(() -> askOnce(what, question));
+  public <T> T withChannel(String operation, Function<Channels, T> question) {
+    return budget.retryWithFewerChannels(() -> withChannelOnce(operation, question));
   }
 
-  private <T> T askOnce(String what, Function<Channels, T> question) {
-    Connection open = connection.await(patience);
-    Channels channels = take(what, open);
+  private <T> T withChannelOnce(String what, Function<Channels, T> question) {
+    Connection open = connection.awaitConnection(timeout);
+    Channels channels = acquireChannel(what, open);
     boolean answered = false;
     try {
       T answer = question.apply(channels);
@@ -51,30 +51,33 @@ public final class RequestChannels {
     } finally {
       // A channel whose request failed is closed: after a timeout, the late answer would be
       // taken for that of the next request.
-      if (!answered || !keep(channels, open)) {
-        close(channels);
+      if (!answered || !tryReturnToPool(channels, open)) {
+        closeAndReleaseSlot(channels);
       }
     }
   }
 
-  private int most(Connection open) {
-    return Math.max(1, Math.min(budget.requests(), ConsumingConnections.spare(open) / 2));
+  private int maxRequestChannels(Connection open) {
+    return Math.max(
+        1, Math.min(budget.requestChannels(), ConsumingConnections.spareChannels(open) / 2));
   }
 
-  private Channels take(String what, Connection open) {
+  private Channels acquireChannel(String what, Connection open) {
     lock.lock();
     try {
-      for (long left = patience.toNanos(); busy >= most(open); left = freed.awaitNanos(left)) {
+      for (long left = timeout.toNanos();
+          busyCount >= maxRequestChannels(open);
+          left = channelFreed.awaitNanos(left)) {
         if (left <= 0) {
           throw new TransportException(
               Verdict.UNKNOWN,
               "RabbitMQ could not be asked to %s within %s, since %d earlier requests are unanswered; check its load"
-                  .formatted(what, Durations.words(patience), busy));
+                  .formatted(what, Durations.format(timeout), busyCount));
         }
       }
-      busy++;
-      idle.removeIf(channels -> !channels.isOpen());
-      return idle.isEmpty() ? new Channels(open) : idle.pop();
+      busyCount++;
+      idleChannels.removeIf(channels -> !channels.isOpen());
+      return idleChannels.isEmpty() ? new Channels(open) : idleChannels.pop();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting to " + what, e);
@@ -83,13 +86,15 @@ public final class RequestChannels {
     }
   }
 
-  private boolean keep(Channels channels, Connection open) {
+  private boolean tryReturnToPool(Channels channels, Connection open) {
     lock.lock();
     try {
-      boolean fits = idle.size() < MOST_IDLE && idle.size() + busy <= most(open);
+      boolean fits =
+          idleChannels.size() < MAX_IDLE_CHANNELS
+              && idleChannels.size() + busyCount <= maxRequestChannels(open);
       if (fits) {
-        idle.push(channels);
-        free();
+        idleChannels.push(channels);
+        releaseSlot();
       }
       return fits;
     } finally {
@@ -97,19 +102,19 @@ public final class RequestChannels {
     }
   }
 
-  private void close(Channels channels) {
+  private void closeAndReleaseSlot(Channels channels) {
     try {
       channels.close();
     } finally {
-      free();
+      releaseSlot();
     }
   }
 
-  private void free() {
+  private void releaseSlot() {
     lock.lock();
     try {
-      busy--;
-      freed.signal();
+      busyCount--;
+      channelFreed.signal();
     } finally {
       lock.unlock();
     }

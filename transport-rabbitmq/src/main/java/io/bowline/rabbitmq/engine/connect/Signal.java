@@ -8,24 +8,24 @@ import java.util.function.BooleanSupplier;
 /** Wakes threads that wait for a change, such as the arrival of a message. Thread-safe. */
 public final class Signal {
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition rung = lock.newCondition();
-  private long rings;
+  private final Condition signalled = lock.newCondition();
+  private long signalCount;
 
-  public void ring() {
+  public void signalAll() {
     lock.lock();
     try {
-      rings++;
-      rung.signalAll();
+      signalCount++;
+      signalled.signalAll();
     } finally {
       lock.unlock();
     }
   }
 
   /** The number of signals so far. Read it before checking the state, so that none is missed. */
-  public long rings() {
+  public long signalCount() {
     lock.lock();
     try {
-      return rings;
+      return signalCount;
     } finally {
       lock.unlock();
     }
@@ -34,8 +34,8 @@ public final class Signal {
   /**
    * Waits until there are more signals than this, or the time is over; false after an interrupt.
    */
-  public boolean await(long heard, long nanos) {
-    return awaitWhile(() -> rings == heard, nanos);
+  public boolean awaitSignalAfter(long seenCount, long nanos) {
+    return awaitWhile(() -> signalCount == seenCount, nanos);
   }
 
   /**
@@ -48,7 +48,7 @@ public final class Signal {
     lock.lock();
     try {
       while (condition.getAsBoolean() && left > 0) {
-        left = rung.awaitNanos(left);
+        left = signalled.awaitNanos(left);
       }
       return true;
     } catch (InterruptedException e) {

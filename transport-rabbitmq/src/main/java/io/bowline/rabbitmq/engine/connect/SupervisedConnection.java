@@ -29,25 +29,26 @@ public final class SupervisedConnection {
   /**
    * Half of a pause is random, so that clients do not all reconnect to a restarted broker at once.
    */
-  private static final Retry RECONNECT =
+  private static final Retry RECONNECT_BACKOFF =
       Retry.forever().backoff(Duration.ofMillis(100), Duration.ofSeconds(5)).jitter(0.5);
 
   private final RabbitConnections connections;
   private final String role;
-  private final Signal changed = new Signal();
+  private final Signal stateChanged = new Signal();
   private final Thread thread;
-  private final ConnectionLog state;
-  private final WriteBatch writes = new WriteBatch();
+  private final ConnectionLog connectionLog;
+  private final WriteBatch writeBatch = new WriteBatch();
   private volatile @Nullable OpenConnection current;
-  private volatile @Nullable Throwable failure;
+  private volatile @Nullable Throwable lastFailure;
   private volatile boolean closed;
   private final AtomicBoolean started = new AtomicBoolean();
 
   SupervisedConnection(RabbitConnections connections, String role) {
     this.connections = connections;
     this.role = role;
-    this.state = new ConnectionLog(role, connections.target(), connections.events());
-    this.thread = Threads.daemon("bowline-rabbitmq-" + role, this::supervise);
+    this.connectionLog =
+        new ConnectionLog(role, connections.describeTarget(), connections.events());
+    this.thread = Threads.newDaemon("bowline-rabbitmq-" + role, this::reconnectUntilClosed);
   }
 
   /** Starts connecting, if it has not yet. */
@@ -63,37 +64,37 @@ public final class SupervisedConnection {
    * @throws TransportException REFUSED if no connection was ever opened and the broker gave the
    *     reason, or if this is closed; UNKNOWN if the time is over
    */
-  public Connection await(Duration patience) {
-    Optional<Connection> open = awaitOpen(patience, true);
+  public Connection awaitConnection(Duration timeout) {
+    Optional<Connection> open = awaitOpen(timeout, true);
     if (open.isPresent()) {
       return open.get();
     }
     if (closed) {
       throw new TransportException(
-          Verdict.REFUSED, "The transport to " + connections.target() + " is closed");
+          Verdict.REFUSED, "The transport to " + connections.describeTarget() + " is closed");
     }
-    Throwable seen = failure;
+    Throwable seen = lastFailure;
     if (seen instanceof TransportException ours) {
       throw new TransportException(ours.verdict(), String.valueOf(ours.getMessage()), ours);
     }
-    throw ConnectFailures.failure(
-        connections.target(),
-        seen == null ? new IOException("no answer within " + Durations.words(patience)) : seen);
+    throw ConnectFailures.toTransportException(
+        connections.describeTarget(),
+        seen == null ? new IOException("no answer within " + Durations.format(timeout)) : seen);
   }
 
   /** The open connection, if there is one within this time. An interrupt ends the wait. */
-  public Optional<Connection> awaitOpen(Duration patience) {
-    return awaitOpen(patience, false);
+  public Optional<Connection> awaitOpen(Duration timeout) {
+    return awaitOpen(timeout, false);
   }
 
   /** Waits until the connection opens, ends or is closed, at most this long. */
-  public void awaitChange(Duration patience) {
-    changed.await(changed.rings(), patience.toNanos());
+  public void awaitChange(Duration timeout) {
+    stateChanged.awaitSignalAfter(stateChanged.signalCount(), timeout.toNanos());
   }
 
-  private Optional<Connection> awaitOpen(Duration patience, boolean untilRefused) {
-    changed.awaitWhile(
-        () -> !isOpen() && !closed && !(untilRefused && refusedForGood()), patience.toNanos());
+  private Optional<Connection> awaitOpen(Duration timeout, boolean untilRefused) {
+    stateChanged.awaitWhile(
+        () -> !isOpen() && !closed && !(untilRefused && isPermanentlyRefused()), timeout.toNanos());
     OpenConnection open = current;
     return open != null && open.connection().isOpen()
         ? Optional.of(open.connection())
@@ -101,18 +102,18 @@ public final class SupervisedConnection {
   }
 
   /** Why the broker blocks publishers, in its words; null if it does not. */
-  public @Nullable String blocked() {
-    return state.blocked();
+  public @Nullable String blockedReason() {
+    return connectionLog.blockedReason();
   }
 
-  /** Opens another connection for a short time; {@link #letGo} closes it. */
-  public OpenConnection another(String purpose) throws IOException {
+  /** Opens another connection for a short time; {@link #closeExtraConnection} closes it. */
+  public OpenConnection openExtraConnection(String purpose) throws IOException {
     return connections.connect(purpose, new WriteBatch());
   }
 
-  /** Closes a connection that {@link #another} opened. */
-  public void letGo(OpenConnection open) {
-    connections.letGo(open);
+  /** Closes a connection that {@link #openExtraConnection} opened. */
+  public void closeExtraConnection(OpenConnection open) {
+    connections.closeWithTimeout(open);
   }
 
   public ChannelBudget budget() {
@@ -120,12 +121,12 @@ public final class SupervisedConnection {
   }
 
   /** The combined writes of the publishing thread on this connection. */
-  public WriteBatch writes() {
-    return writes;
+  public WriteBatch writeBatch() {
+    return writeBatch;
   }
 
   /** The connection that was opened last, which may have ended; null before the first. */
-  public @Nullable OpenConnection latest() {
+  public @Nullable OpenConnection latestConnection() {
     return current;
   }
 
@@ -134,93 +135,93 @@ public final class SupervisedConnection {
    *
    * @param why for the log
    */
-  public void cut(OpenConnection stuck, String why) {
+  public void cutConnection(OpenConnection stuck, String why) {
     if (stuck.connection().isOpen()) {
       log.warn("Cutting the connection to {} for {}: {}", stuck.host(), role, why);
     }
-    Threads.runInBackground("bowline-rabbitmq-cut", stuck::cut);
+    Threads.runInBackground("bowline-rabbitmq-cut", stuck::closeSocket);
   }
 
   /** Why sends wait, for error messages. */
-  public Trouble trouble() {
-    String reason = state.blocked();
+  public Trouble whySendsWait() {
+    String reason = connectionLog.blockedReason();
     if (reason != null) {
       return new Trouble(true, " while the broker blocked publishers: " + reason);
     }
     return new Trouble(
-        false, isOpen() ? "" : " without a connection: " + RabbitVerdicts.describe(failure));
+        false, isOpen() ? "" : " without a connection: " + RabbitVerdicts.describe(lastFailure));
   }
 
   /** Closes the connection within the connect timeout. Further calls have no effect. */
   void close() {
     closed = true;
-    changed.ring();
+    stateChanged.signalAll();
     OpenConnection last = current;
     if (last != null) {
-      connections.letGo(last);
+      connections.closeWithTimeout(last);
     }
   }
 
-  private void supervise() {
+  private void reconnectUntilClosed() {
     int failures = 0;
     while (!closed) {
-      OpenConnection opened = open();
+      OpenConnection opened = tryConnect();
       failures = opened == null ? failures + 1 : 0;
       if (opened == null) {
-        pause(RECONNECT.delayAfter(failures, ThreadLocalRandom.current()));
+        pauseUnlessClosed(RECONNECT_BACKOFF.delayAfter(failures, ThreadLocalRandom.current()));
       } else {
-        use(opened);
+        useUntilEnded(opened);
       }
     }
   }
 
-  private @Nullable OpenConnection open() {
+  private @Nullable OpenConnection tryConnect() {
     try {
-      return connections.connect(role, writes);
+      return connections.connect(role, writeBatch);
     } catch (IOException | RuntimeException e) {
-      state.cannotConnect(e);
-      failure = e;
-      changed.ring();
+      connectionLog.onConnectFailed(e);
+      lastFailure = e;
+      stateChanged.signalAll();
       return null;
     }
   }
 
   /** Publishes the connection to waiting threads, and returns when it has ended. */
-  private void use(OpenConnection opened) {
+  private void useUntilEnded(OpenConnection opened) {
     Connection connection = opened.connection();
-    connection.addBlockedListener(state::blocked, this::unblocked);
+    connection.addBlockedListener(connectionLog::onBlocked, this::onUnblocked);
     boolean again = current != null;
     current = opened;
-    changed.ring();
-    state.connected(opened.host(), again);
-    connection.addShutdownListener(this::gone);
-    while (!changed.awaitWhile(() -> isOpen() && !closed, Long.MAX_VALUE)) {
+    stateChanged.signalAll();
+    connectionLog.onConnected(opened.host(), again);
+    connection.addShutdownListener(this::onShutdown);
+    while (!stateChanged.awaitWhile(() -> isOpen() && !closed, Long.MAX_VALUE)) {
       ignoreInterrupt();
     }
-    state.over();
+    connectionLog.onConnectionEnded();
     if (closed) {
-      connections.letGo(opened);
-    } else if (budget().ended(connection.getCloseReason())) {
-      pause(ChannelBudget.RECOUNT);
+      connections.closeWithTimeout(opened);
+    } else if (budget().lowerIfLimitExceeded(connection.getCloseReason())) {
+      pauseUnlessClosed(ChannelBudget.RECOUNT_DELAY);
     }
   }
 
-  private void gone(ShutdownSignalException reason) {
+  private void onShutdown(ShutdownSignalException reason) {
     boolean lost = !closed;
-    failure = reason;
-    changed.ring();
+    lastFailure = reason;
+    stateChanged.signalAll();
     if (lost) {
-      state.lost(reason);
+      connectionLog.onLost(reason);
     }
   }
 
-  private void unblocked() {
-    state.unblocked();
-    changed.ring();
+  private void onUnblocked() {
+    connectionLog.onUnblocked();
+    stateChanged.signalAll();
   }
 
-  private void pause(Duration time) {
-    if (!changed.awaitWhile(() -> !closed, time.toNanos())) {
+  private void pauseUnlessClosed(Duration time) {
+    if (!stateChanged.awaitWhile(() -> !closed, time.toNanos())) {
       ignoreInterrupt();
     }
   }
@@ -242,11 +243,11 @@ public final class SupervisedConnection {
    * Whether the first connection was refused, so that waiting is useless: a retry would only
    * repeat, for example, a wrong password.
    */
-  private boolean refusedForGood() {
-    Throwable seen = failure; // read first: a later failure may follow a connect
+  private boolean isPermanentlyRefused() {
+    Throwable seen = lastFailure; // read first: a later failure may follow a connect
     return seen != null
         && current == null
         && (seen instanceof TransportException
-            || ConnectFailures.row(seen).verdict() == Verdict.REFUSED);
+            || ConnectFailures.findRule(seen).verdict() == Verdict.REFUSED);
   }
 }

@@ -117,7 +117,7 @@ public enum VerdictRule {
   }
 
   /** Whether the message itself is at fault, so that others of its topic can be sent. */
-  boolean isOfMessage() {
+  boolean isMessageFault() {
     return this == TOO_LARGE || this == UNWRITABLE || this == NOT_ALLOWED || this == UNBOUND_TAG;
   }
 }

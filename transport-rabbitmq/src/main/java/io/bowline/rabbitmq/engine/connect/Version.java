@@ -8,19 +8,20 @@ import java.util.regex.Pattern;
 
 /** A server's version without a suffix. */
 public record Version(int major, int minor, int patch) implements Comparable<Version> {
-  private static final Pattern NUMBERS = Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})");
+  private static final Pattern VERSION_PATTERN =
+      Pattern.compile("(\\d{1,9})\\.(\\d{1,9})\\.(\\d{1,9})");
 
   /** Reads a version such as {@code 4.0.5+3}; empty if it does not begin with three numbers. */
   public static Optional<Version> parse(String text) {
-    Matcher numbers = NUMBERS.matcher(text);
-    return numbers.lookingAt() ? Optional.of(of(numbers)) : Optional.empty();
+    Matcher numbers = VERSION_PATTERN.matcher(text);
+    return numbers.lookingAt() ? Optional.of(fromMatch(numbers)) : Optional.empty();
   }
 
-  private static Version of(Matcher numbers) {
-    return new Version(number(numbers, 1), number(numbers, 2), number(numbers, 3));
+  private static Version fromMatch(Matcher numbers) {
+    return new Version(parseGroup(numbers, 1), parseGroup(numbers, 2), parseGroup(numbers, 3));
   }
 
-  private static int number(Matcher numbers, int group) {
+  private static int parseGroup(Matcher numbers, int group) {
     return Integer.parseInt(numbers.group(group));
   }
 

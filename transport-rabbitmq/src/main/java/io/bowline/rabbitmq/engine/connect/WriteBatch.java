@@ -17,35 +17,35 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteBatch {
   /** The size of a socket's write buffer. A full buffer is written before the batch ends. */
-  private static final int BUFFER = 64 << 10;
+  private static final int BUFFER_BYTES = 64 << 10;
 
-  private volatile @Nullable Thread writer;
-  private @Nullable RunStream unflushed;
-  private final AtomicLong written = new AtomicLong();
+  private volatile @Nullable Thread batchingThread;
+  private @Nullable RunStream unflushedStream;
+  private final AtomicLong writtenBytes = new AtomicLong();
 
   /**
    * The bytes that the batching sockets have accepted; stays 0 with TLS, which uses other sockets.
    */
-  public long written() {
-    return written.get();
+  public long writtenBytes() {
+    return writtenBytes.get();
   }
 
   public void begin() {
-    writer = Thread.currentThread();
+    batchingThread = Thread.currentThread();
   }
 
   /** Writes the buffer. May block as long as the socket does. */
   public void end() throws IOException {
-    writer = null;
-    RunStream stream = unflushed;
-    unflushed = null;
+    batchingThread = null;
+    RunStream stream = unflushedStream;
+    unflushedStream = null;
     if (stream != null) {
       stream.flush();
     }
   }
 
   /** Creates plain sockets whose writes are batched. */
-  SocketFactory sockets() {
+  SocketFactory socketFactory() {
     return new RunSockets();
   }
 
@@ -57,29 +57,29 @@ public final class WriteBatch {
 
     @Override
     public Socket createSocket(String host, int port) {
-      throw onlyUnconnected();
+      throw connectedSocketError();
     }
 
     @Override
     public Socket createSocket(String host, int port, InetAddress local, int localPort) {
-      throw onlyUnconnected();
+      throw connectedSocketError();
     }
 
     @Override
     public Socket createSocket(InetAddress host, int port) {
-      throw onlyUnconnected();
+      throw connectedSocketError();
     }
 
     @Override
     public Socket createSocket(InetAddress host, int port, InetAddress local, int localPort) {
-      throw onlyUnconnected();
+      throw connectedSocketError();
     }
 
     /**
      * Only unconnected sockets are supported, since the client configures a socket before it
      * connects it.
      */
-    private UnsupportedOperationException onlyUnconnected() {
+    private UnsupportedOperationException connectedSocketError() {
       return new UnsupportedOperationException("Makes sockets that are not connected");
     }
   }
@@ -93,8 +93,8 @@ public final class WriteBatch {
 
   private final class RunStream extends OutputStream {
     private final OutputStream out;
-    private final byte[] kept = new byte[BUFFER];
-    private int length;
+    private final byte[] buffer = new byte[BUFFER_BYTES];
+    private int bufferedBytes;
 
     RunStream(OutputStream out) {
       this.out = out;
@@ -102,43 +102,43 @@ public final class WriteBatch {
 
     @Override
     public synchronized void write(int one) throws IOException {
-      room(1);
-      kept[length++] = (byte) one;
+      ensureRoom(1);
+      buffer[bufferedBytes++] = (byte) one;
     }
 
     @Override
     public synchronized void write(byte[] bytes, int offset, int count) throws IOException {
-      room(count);
-      if (count > kept.length) {
+      ensureRoom(count);
+      if (count > buffer.length) {
         out.write(bytes, offset, count);
-        written.addAndGet(count);
+        writtenBytes.addAndGet(count);
       } else {
-        System.arraycopy(bytes, offset, kept, length, count);
-        length += count;
+        System.arraycopy(bytes, offset, buffer, bufferedBytes, count);
+        bufferedBytes += count;
       }
     }
 
     @Override
     public void flush() throws IOException {
-      if (Thread.currentThread() == writer) {
-        unflushed = this;
+      if (Thread.currentThread() == batchingThread) {
+        unflushedStream = this;
       } else {
-        writeKept();
+        writeBuffer();
       }
     }
 
-    private void room(int count) throws IOException {
-      if (count > kept.length - length) {
-        writeKept();
+    private void ensureRoom(int count) throws IOException {
+      if (count > buffer.length - bufferedBytes) {
+        writeBuffer();
       }
     }
 
-    private synchronized void writeKept() throws IOException {
-      int count = length;
-      length = 0; // reset even if the write fails, which ends the connection
+    private synchronized void writeBuffer() throws IOException {
+      int count = bufferedBytes;
+      bufferedBytes = 0; // reset even if the write fails, which ends the connection
       if (count > 0) {
-        out.write(kept, 0, count);
-        written.addAndGet(count);
+        out.write(buffer, 0, count);
+        writtenBytes.addAndGet(count);
       }
     }
 

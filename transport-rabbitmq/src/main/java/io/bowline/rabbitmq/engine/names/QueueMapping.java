@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class QueueMapping {
-  public static final String PREFIX = "queue.";
+  public static final String PROPERTY_PREFIX = "queue.";
 
   /**
    * The names of the queues, each under its property's name without the prefix: {@code TOPIC} or
    * {@code TOPIC/GROUP}.
    */
-  private final Map<String, String> queues = new ConcurrentHashMap<>();
+  private final Map<String, String> queuesByKey = new ConcurrentHashMap<>();
 
-  private final Set<String> ofAddress;
+  private final Set<String> keysFromAddress;
 
   /**
    * Reads the properties with the prefix.
@@ -35,11 +35,11 @@ public final class QueueMapping {
   public QueueMapping(Map<String, String> properties) {
     properties.forEach(
         (name, queue) -> {
-          if (name.startsWith(PREFIX)) {
-            queues.put(checked(name, queue), queue);
+          if (name.startsWith(PROPERTY_PREFIX)) {
+            queuesByKey.put(toValidKey(name, queue), queue);
           }
         });
-    ofAddress = Set.copyOf(queues.keySet());
+    keysFromAddress = Set.copyOf(queuesByKey.keySet());
   }
 
   /**
@@ -48,7 +48,8 @@ public final class QueueMapping {
    * @throws TransportException REFUSED if the name is invalid, or the group has another
    */
   public void add(String topic, String group, String queue) {
-    String other = queues.putIfAbsent(checked(PREFIX + topic + "/" + group, queue), queue);
+    String other =
+        queuesByKey.putIfAbsent(toValidKey(PROPERTY_PREFIX + topic + "/" + group, queue), queue);
     if (other != null && !other.equals(queue)) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -63,24 +64,27 @@ public final class QueueMapping {
    */
   public boolean keepsRoutedIds(String topic, String group) {
     String place = topic + "/" + group;
-    return queues.containsKey(place) && !ofAddress.contains(place);
+    return queuesByKey.containsKey(place) && !keysFromAddress.contains(place);
   }
 
-  private static String checked(String property, String queue) {
-    String place = property.substring(PREFIX.length());
-    if (place.isBlank() || place.endsWith("/") || queue.isBlank() || !RabbitNames.fits(queue)) {
+  private static String toValidKey(String property, String queue) {
+    String place = property.substring(PROPERTY_PREFIX.length());
+    if (place.isBlank()
+        || place.endsWith("/")
+        || queue.isBlank()
+        || !RabbitNames.isShortEnough(queue)) {
       throw new TransportException(
           Verdict.REFUSED,
           ("Cannot name a queue of RabbitMQ: write '%s' as queue.TOPIC=QUEUE or"
                   + " queue.TOPIC/GROUP=QUEUE, with a queue name of 1 to %d bytes")
-              .formatted(property, RabbitNames.MAX_BYTES));
+              .formatted(property, RabbitNames.MAX_NAME_BYTES));
     }
     return place;
   }
 
   /** The queue that receives what is sent to a topic; empty if the topic is an exchange. */
-  public Optional<String> ofTopic(String topic) {
-    return Optional.ofNullable(queues.get(topic));
+  public Optional<String> queueOfTopic(String topic) {
+    return Optional.ofNullable(queuesByKey.get(topic));
   }
 
   /**
@@ -88,28 +92,28 @@ public final class QueueMapping {
    *
    * @throws TransportException REFUSED if it can have none, because the topic is a queue
    */
-  public Optional<String> ofGroup(String topic, String group) {
-    String queue = queues.get(topic + "/" + group);
-    if (queue == null && queues.containsKey(topic)) {
+  public Optional<String> queueOfGroup(String topic, String group) {
+    String queue = queuesByKey.get(topic + "/" + group);
+    if (queue == null && queuesByKey.containsKey(topic)) {
       throw new TransportException(
           Verdict.REFUSED,
           ("Topic '%s' is the queue '%s', which serves only one group. If that is '%s', add"
                   + " queue.%1$s/%3$s=%2$s to the address")
-              .formatted(topic, queues.get(topic), group));
+              .formatted(topic, queuesByKey.get(topic), group));
     }
     return Optional.ofNullable(queue);
   }
 
   /** The queue of the property with this name after its prefix, or null. */
-  public @Nullable String at(String place) {
-    return queues.get(place);
+  public @Nullable String queueOfKey(String key) {
+    return queuesByKey.get(key);
   }
 
   /** The properties that may be meant for this group: those with its name, or its topic's. */
-  public List<String> resembling(String topic, String group) {
-    return queues.keySet().stream()
+  public List<String> similarProperties(String topic, String group) {
+    return queuesByKey.keySet().stream()
         .filter(place -> place.startsWith(topic + "/") || place.endsWith("/" + group))
-        .map(place -> PREFIX + place)
+        .map(place -> PROPERTY_PREFIX + place)
         .sorted()
         .toList();
   }
@@ -117,14 +121,14 @@ public final class QueueMapping {
   /** The group that consumes a queue for a topic; empty if none is named. */
   public Optional<String> groupOf(String topic, String queue) {
     String start = topic + "/";
-    return queues.entrySet().stream()
+    return queuesByKey.entrySet().stream()
         .filter(one -> one.getKey().startsWith(start) && one.getValue().equals(queue))
         .map(one -> one.getKey().substring(start.length()))
         .findAny();
   }
 
   /** Whether a queue is named for a topic, or for one of its groups. */
-  public boolean belongs(String topic, String queue) {
-    return queue.equals(queues.get(topic)) || groupOf(topic, queue).isPresent();
+  public boolean isMappedToTopic(String topic, String queue) {
+    return queue.equals(queuesByKey.get(topic)) || groupOf(topic, queue).isPresent();
   }
 }

@@ -16,9 +16,10 @@ public final class RabbitNames {
   public static final String DEFAULT_EXCHANGE = "";
 
   /** The length limit of names and routing keys in AMQP, in bytes. */
-  public static final int MAX_BYTES = 255;
+  public static final int MAX_NAME_BYTES = 255;
 
-  private static final Pattern RESERVED = Pattern.compile(".*\\.(lanes|lane-\\d+)", Pattern.DOTALL);
+  private static final Pattern RESERVED_TOPIC_PATTERN =
+      Pattern.compile(".*\\.(lanes|lane-\\d+)", Pattern.DOTALL);
 
   /** The routing keys of all possible lanes. */
   private static final String[] ROUTING_KEYS =
@@ -32,7 +33,7 @@ public final class RabbitNames {
    * queue.
    */
   public static String queue(String topic, String group, int lane) {
-    return prefix(topic, group) + lane;
+    return groupPrefix(topic, group) + lane;
   }
 
   /** The group that a queue of a topic belongs to; the queue's name if Bowline did not name it. */
@@ -42,40 +43,40 @@ public final class RabbitNames {
   }
 
   /** The queue whose consumers are the members of the group. */
-  public static String members(String topic, String group) {
-    return prefix(topic, group) + "members";
+  public static String membersQueue(String topic, String group) {
+    return groupPrefix(topic, group) + "members";
   }
 
   /**
    * The exchange that marks the queue of a group as bound by tags only. Its suffix must be none
-   * that users choose, and no longer than that of {@link #members}.
+   * that users choose, and no longer than that of {@link #membersQueue}.
    */
-  public static String filtered(String topic, String group) {
-    return prefix(topic, group) + "bl-tags";
+  public static String tagFilterMarker(String topic, String group) {
+    return groupPrefix(topic, group) + "bl-tags";
   }
 
   /**
    * The exchange that marks the queues of a replay as younger than their dead-letter topic. Its
-   * suffix has the same limits as that of {@link #filtered}.
+   * suffix has the same limits as that of {@link #tagFilterMarker}.
    */
-  public static String late(String topic, String group) {
-    return prefix(topic, group) + "bl-late";
+  public static String lateReplayMarker(String topic, String group) {
+    return groupPrefix(topic, group) + "bl-late";
   }
 
   /**
    * The exchange that shows that the queues of a replay have existed. Its suffix has the same
-   * limits as that of {@link #filtered}.
+   * limits as that of {@link #tagFilterMarker}.
    */
-  public static String existed(String topic, String group) {
-    return prefix(topic, group) + "bl-made";
+  public static String replayExistedMarker(String topic, String group) {
+    return groupPrefix(topic, group) + "bl-made";
   }
 
   /**
    * The exchange that shows that queues of a replay were deleted. Its suffix has the same limits as
-   * that of {@link #filtered}.
+   * that of {@link #tagFilterMarker}.
    */
-  public static String deleted(String topic, String group) {
-    return prefix(topic, group) + "bl-lost";
+  public static String replayDeletedMarker(String topic, String group) {
+    return groupPrefix(topic, group) + "bl-lost";
   }
 
   /** A routing key for one queue, with more words than the patterns of other queues have. */
@@ -83,17 +84,17 @@ public final class RabbitNames {
     return "bowline.replay.for.one.queue." + UUID.nameUUIDFromBytes(queue.getBytes(UTF_8));
   }
 
-  private static String prefix(String topic, String group) {
+  private static String groupPrefix(String topic, String group) {
     return topic + "." + group.replace("%", "%25").replace(".", "%2E") + ".";
   }
 
   /** The exchange that marks a lane of the topic as existing. */
-  public static String marker(String topic, int lane) {
+  public static String laneMarker(String topic, int lane) {
     return topic + ".lane-" + lane;
   }
 
   /** The exchange that can be declared with one number of lanes only. */
-  public static String claim(String topic) {
+  public static String claimExchange(String topic) {
     return topic + ".lanes";
   }
 
@@ -106,19 +107,20 @@ public final class RabbitNames {
    *
    * @throws TransportException REFUSED
    */
-  public static void check(String topic, String group) {
+  public static void requireValidNames(String topic, String group) {
     if (topic.startsWith("amq.") && !group.isEmpty()) {
       throw new TransportException(
           Verdict.REFUSED,
           "Exchange '%s' is RabbitMQ's own, and no queue may be named after it: declare an exchange of your own, bind it to '%s' (exchange.bind), and consume that one"
               .formatted(topic, topic));
     }
-    int longest = Math.max(bytes(claim(topic)), bytes(members(topic, group)));
-    if (longest > MAX_BYTES || bytes(marker(topic, 1000)) > MAX_BYTES) {
+    int longest =
+        Math.max(utf8Length(claimExchange(topic)), utf8Length(membersQueue(topic, group)));
+    if (longest > MAX_NAME_BYTES || utf8Length(laneMarker(topic, 1000)) > MAX_NAME_BYTES) {
       throw new TransportException(
           Verdict.REFUSED,
           "Topic '%s' with group '%s' makes names of more than %d bytes, which AMQP cannot carry;"
-                  .formatted(topic, group, MAX_BYTES)
+                  .formatted(topic, group, MAX_NAME_BYTES)
               + " choose shorter ones");
     }
   }
@@ -129,8 +131,8 @@ public final class RabbitNames {
    * @throws TransportException REFUSED if its name is one that Bowline uses for parts of another
    *     topic
    */
-  public static void checkNew(String topic) {
-    if (RESERVED.matcher(topic).matches()) {
+  public static void requireUnreservedTopic(String topic) {
+    if (RESERVED_TOPIC_PATTERN.matcher(topic).matches()) {
       throw new TransportException(
           Verdict.REFUSED,
           "Topic '%s': names ending in .lanes or .lane-<number> mark the lanes of other topics;"
@@ -140,11 +142,11 @@ public final class RabbitNames {
   }
 
   /** Whether a name is short enough for AMQP. A character has at most three bytes in UTF-8. */
-  public static boolean fits(String text) {
-    return text.length() <= MAX_BYTES / 3 || bytes(text) <= MAX_BYTES;
+  public static boolean isShortEnough(String text) {
+    return text.length() <= MAX_NAME_BYTES / 3 || utf8Length(text) <= MAX_NAME_BYTES;
   }
 
-  public static int bytes(String text) {
+  public static int utf8Length(String text) {
     return text.getBytes(UTF_8).length;
   }
 }

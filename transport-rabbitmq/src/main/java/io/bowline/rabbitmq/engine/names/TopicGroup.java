@@ -9,7 +9,7 @@ public record TopicGroup(String topic, String group) {
    * The group through which this group's dead letters are replayed. It is also the source of what
    * that replay sends.
    */
-  public TopicGroup replay() {
+  public TopicGroup replayGroup() {
     return new TopicGroup(topic, TopicSpec.replayGroup(group));
   }
 

@@ -51,60 +51,60 @@ public final class ConsumeChannel {
    * Generates the names of channels. It is not seeded by the clock, since the name is part of the
    * id of messages that have none.
    */
-  private static final SecureRandom NAMES = new SecureRandom();
+  private static final SecureRandom NAME_RANDOM = new SecureRandom();
 
   /** The bytes after which a poll reads no further message of a lane from files. */
-  private static final int MOST_READ = 1 << 20;
+  private static final int MAX_SPILL_READ_BYTES = 1 << 20;
 
   /** How long acknowledgements are collected: a quorum queue writes each one to its log. */
   private static final long ACK_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
 
-  private static final String OUT_OF_MEMORY =
+  private static final String OUT_OF_MEMORY_REASON =
       "the prefetch exceeded the memory limit; it is smaller now";
 
   private final ConsumeTarget target;
   private final Collection<Integer> lanes;
   private final Channel channel;
   private final Signal signal;
-  private final PrefetchLimit limit;
-  private final Version server;
-  private final String name = Long.toString(NAMES.nextLong() >>> 1, 36);
+  private final PrefetchLimit prefetchLimit;
+  private final Version serverVersion;
+  private final String name = Long.toString(NAME_RANDOM.nextLong() >>> 1, 36);
   private final DeliveryTags tags = new DeliveryTags();
-  private final Map<Integer, LaneConsumer> consumers = new TreeMap<>();
-  private final TreeSet<Integer> acknowledged = new TreeSet<>();
-  private final Set<Integer> deleted = ConcurrentHashMap.newKeySet();
+  private final Map<Integer, LaneConsumer> consumersByLane = new TreeMap<>();
+  private final TreeSet<Integer> lanesWithAcks = new TreeSet<>();
+  private final Set<Integer> deletedLanes = ConcurrentHashMap.newKeySet();
   private final ReentrantLock lock = new ReentrantLock();
 
   /**
    * The deliveries that were not yet passed to their lanes. Bounded by the prefetch of the queues.
    */
-  private List<RabbitDelivery> arrived = new ArrayList<>();
+  private List<RabbitDelivery> newDeliveries = new ArrayList<>();
 
   /** The messages that wait in files, by their tags. */
-  private final Map<Long, Spilled> spilled = new HashMap<>();
+  private final Map<Long, Spilled> spilledByTag = new HashMap<>();
 
   /**
    * Rejections that their lanes have not counted yet. As a lock, it keeps them from giving credit
    * to a consumer that is being replaced.
    */
-  private final List<RabbitDelivery> rejected = new ArrayList<>();
+  private final List<RabbitDelivery> uncountedRejections = new ArrayList<>();
 
-  private long flushedAt = System.nanoTime() - ACK_INTERVAL_NANOS;
-  private boolean first = true;
-  private @Nullable String end;
+  private long lastAckFlushNanos = System.nanoTime() - ACK_INTERVAL_NANOS;
+  private boolean firstConsumer = true;
+  private @Nullable String endReason;
 
   /**
    * The consumed queues by lane, with the two numbers of {@link PrefetchLimit}.
    *
-   * @param named the only queue, if the address names it
+   * @param namedQueue the only queue, if the address names it
    */
   public record ConsumeTarget(
       String topic,
       String group,
       List<QueueKind> queues,
       int usualPrefetch,
-      int mostPrefetch,
-      Optional<String> named,
+      int maxPrefetch,
+      Optional<String> namedQueue,
       boolean keepsRoutedIds,
       DeadLetterExchanges deadLetters) {
     public int lanes() {
@@ -112,23 +112,23 @@ public final class ConsumeChannel {
     }
 
     String queue(int lane) {
-      return named.orElseGet(() -> RabbitNames.queue(topic, group, lane));
+      return namedQueue.orElseGet(() -> RabbitNames.queue(topic, group, lane));
     }
 
-    boolean isOfReplay() {
-      return ReplayGroups.isOne(group);
+    boolean isReplayGroup() {
+      return ReplayGroups.isReplayGroup(group);
     }
 
-    String members() {
-      return RabbitNames.members(topic, group);
+    String membersQueue() {
+      return RabbitNames.membersQueue(topic, group);
     }
 
     /**
      * Whether each lane has one consumer at a time, which sees all its numbers. A named queue has
      * unknown bindings, and no count of members.
      */
-    boolean exclusive() {
-      return named.isEmpty() && queues.stream().allMatch(QueueKind::single);
+    boolean isExclusive() {
+      return namedQueue.isEmpty() && queues.stream().allMatch(QueueKind::singleActiveConsumer);
     }
   }
 
@@ -137,17 +137,17 @@ public final class ConsumeChannel {
       Collection<Integer> lanes,
       Channel channel,
       Signal signal,
-      PrefetchLimit limit) {
+      PrefetchLimit prefetchLimit) {
     this.target = target;
     this.lanes = lanes;
     this.channel = channel;
     this.signal = signal;
-    this.limit = limit;
-    this.server = server(channel.getConnection());
+    this.prefetchLimit = prefetchLimit;
+    this.serverVersion = serverVersion(channel.getConnection());
   }
 
   /** The version of the broker; 0.0.0 if it names none. */
-  static Version server(Connection connection) {
+  static Version serverVersion(Connection connection) {
     Object version = connection.getServerProperties().get("version");
     return Version.parse(String.valueOf(version)).orElse(new Version(0, 0, 0));
   }
@@ -162,81 +162,85 @@ public final class ConsumeChannel {
       throws IOException {
     Channel channel = Channels.open(connection);
     ConsumeChannel opened = new ConsumeChannel(target, lanes, channel, signal, limit);
-    channel.addShutdownListener(reason -> opened.end(RabbitVerdicts.describe(reason)));
+    channel.addShutdownListener(reason -> opened.markEnded(RabbitVerdicts.describe(reason)));
     try {
       for (int lane : lanes) {
-        opened.consume(lane);
+        opened.startConsuming(lane);
       }
       return opened;
     } catch (IOException | RuntimeException e) {
-      opened.end("consuming failed");
+      opened.markEnded("consuming failed");
       Channels.abort(channel);
       throw e;
     }
   }
 
-  private void consume(int lane) throws IOException {
+  private void startConsuming(int lane) throws IOException {
     String queue = target.queue(lane);
     QueueKind kind = target.queues.get(lane);
     AMQP.Queue.DeclareOk before = channel.queueDeclarePassive(queue);
-    first &= before.getConsumerCount() == 0;
+    firstConsumer &= before.getConsumerCount() == 0;
     Source source =
         new Source(
             channel,
             queue,
             "bowline-" + name + "-" + lane,
-            target.members(),
-            (consumer, message) -> arrive(lane, message),
-            consumer -> cancelled(lane));
-    Replacement replacement = kind.replacement(server);
-    if (replacement == Replacement.IF_ALONE && !(target.exclusive() && source.isAlone())) {
+            target.membersQueue(),
+            (consumer, message) -> onDelivery(lane, message),
+            consumer -> onConsumerCancelled(lane));
+    Replacement replacement = kind.consumerReplacement(serverVersion);
+    if (replacement == Replacement.IF_ALONE && !(target.isExclusive() && source.isOnlyMember())) {
       replacement = Replacement.NEVER;
     }
     LaneConsumer started =
-        new LaneConsumer(source, replacement, limit.lane(lane), kind.needsSorting());
-    started.announce(before.getConsumerCount() == 0 ? before.getMessageCount() : 0);
-    consumers.put(lane, started);
+        new LaneConsumer(source, replacement, prefetchLimit.lane(lane), kind.needsSorting());
+    started.expectMessages(before.getConsumerCount() == 0 ? before.getMessageCount() : 0);
+    consumersByLane.put(lane, started);
   }
 
   /**
    * Ends the channel after the broker has cancelled a consumer, whose queue delivers nothing more
    * although the channel stays open.
    */
-  private void cancelled(int lane) {
-    if (target.queues.get(lane).cancelsOnlyIfDeleted(server)) {
-      deleted.add(lane);
+  private void onConsumerCancelled(int lane) {
+    if (target.queues.get(lane).cancelsOnlyIfDeleted(serverVersion)) {
+      deletedLanes.add(lane);
     }
-    end("queue " + target.queue(lane) + " cancelled its consumer");
+    markEnded("queue " + target.queue(lane) + " cancelled its consumer");
   }
 
-  private void arrive(int lane, Delivery message) {
+  private void onDelivery(int lane, Delivery message) {
     try {
-      add(lane, message);
+      enqueueDelivery(lane, message);
     } catch (RuntimeException | Error e) {
-      end("receiving a message failed"); // at once, or later messages would overtake it
+      markEnded("receiving a message failed"); // at once, or later messages would overtake it
       throw e;
     }
   }
 
-  private RabbitDelivery delivery(int lane, Delivery arrived) {
+  private RabbitDelivery toRabbitDelivery(int lane, Delivery arrived) {
     Delivery message = DeadLetterRoute.withAllDeaths(arrived);
-    String counter = target.queues.get(lane).counts() ? QueueKind.countHeader(server) : null;
+    String counter =
+        target.queues.get(lane).mayCountDeliveries()
+            ? QueueKind.deliveryCountHeader(serverVersion)
+            : null;
     AMQP.BasicProperties properties = message.getProperties();
-    String namedFor = target.named.isPresent() ? target.group : null;
+    String namedFor = target.namedQueue.isPresent() ? target.group : null;
     Content content =
         new Content(
             target.topic,
             lane,
-            RabbitMessages.key(properties),
-            RabbitMessages.headers(properties),
+            RabbitMessages.readKey(properties),
+            RabbitMessages.readHeaders(properties),
             message.getBody(),
-            RabbitMessages.id(properties),
+            RabbitMessages.readMessageId(properties),
             new Letter(lane, message),
             () -> {
-              RawMessage raw = RabbitMessages.raw(target.topic, namedFor, lane, message);
+              RawMessage raw = RabbitMessages.toRawMessage(target.topic, namedFor, lane, message);
               return target.keepsRoutedIds ? RabbitMessages.withRoute(raw, message) : raw;
             });
-    int returns = RabbitMessages.returns(properties, message.getEnvelope().isRedeliver(), counter);
+    int returns =
+        RabbitMessages.readReturnCount(properties, message.getEnvelope().isRedeliver(), counter);
     return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
   }
 
@@ -257,7 +261,7 @@ public final class ConsumeChannel {
     @Override
     public CompletableFuture<Void> send(RabbitDelivery delivery) {
       return target.deadLetters.send(
-          message, target.queue(lane), target.queues.get(lane), () -> reject(delivery));
+          message, target.queue(lane), target.queues.get(lane), () -> rejectOnce(delivery));
     }
   }
 
@@ -265,12 +269,12 @@ public final class ConsumeChannel {
    * Rejects a delivery at most once, since a second rejection would close the channel. Called by
    * the thread of the dead letters.
    */
-  private void reject(RabbitDelivery delivery) throws IOException {
-    synchronized (rejected) {
+  private void rejectOnce(RabbitDelivery delivery) throws IOException {
+    synchronized (uncountedRejections) {
       if (!delivery.isRejected()) {
-        channel.basicReject(delivery.tag(), false);
+        channel.basicReject(delivery.deliveryTag(), false);
         delivery.markRejected();
-        rejected.add(delivery);
+        uncountedRejections.add(delivery);
       }
     }
     channel.queueDeclarePassive(target.queue(delivery.lane())); // answered after the rejection
@@ -281,24 +285,25 @@ public final class ConsumeChannel {
    * the rejections.
    */
   private void countRejected() {
-    for (RabbitDelivery delivery : rejected) {
-      tags.rejected(delivery.tag());
-      acknowledged.add(delivery.lane());
-      consumer(delivery.lane()).accepted(delivery);
-      consumer(delivery.lane()).acknowledged(System.nanoTime());
+    for (RabbitDelivery delivery : uncountedRejections) {
+      tags.removeRejected(delivery.deliveryTag());
+      lanesWithAcks.add(delivery.lane());
+      consumerOf(delivery.lane()).onAccepted(delivery);
+      consumerOf(delivery.lane()).onAcknowledged(System.nanoTime());
     }
-    rejected.clear();
+    uncountedRejections.clear();
   }
 
-  private void add(int lane, Delivery message) {
-    RabbitDelivery delivery = delivery(lane, message);
-    PrefetchLimit.Lane share = limit.lane(lane);
+  private void enqueueDelivery(int lane, Delivery message) {
+    RabbitDelivery delivery = toRabbitDelivery(lane, message);
+    PrefetchLimit.Lane share = prefetchLimit.lane(lane);
     Runnable stop = null;
     lock.lock();
     try {
-      if (end == null && (share.fits(delivery.size()) || !spill(delivery, message))) {
-        arrived.add(delivery);
-        stop = share.arrived(delivery.size());
+      if (endReason == null
+          && (share.fitsLaneShare(delivery.size()) || !trySpill(delivery, message))) {
+        newDeliveries.add(delivery);
+        stop = share.onArrived(delivery.size());
       }
     } finally {
       lock.unlock();
@@ -306,7 +311,7 @@ public final class ConsumeChannel {
     if (stop != null) {
       stop.run(); // without the lock, since it may take that of another channel
     }
-    signal.ring();
+    signal.signalAll();
   }
 
   /**
@@ -315,46 +320,46 @@ public final class ConsumeChannel {
    *
    * @return false if the message is to stay in memory
    */
-  private boolean spill(RabbitDelivery delivery, Delivery message) {
-    PrefetchLimit.Lane share = limit.lane(delivery.lane());
+  private boolean trySpill(RabbitDelivery delivery, Delivery message) {
+    PrefetchLimit.Lane share = prefetchLimit.lane(delivery.lane());
     boolean sorts = target.queues.get(delivery.lane()).needsSorting();
-    Spilled place = limit.files().write(message);
+    Spilled place = prefetchLimit.spillFiles().write(message);
     if (place != null) {
-      spilled.put(delivery.tag(), place);
-      arrived.add(delivery.spilled());
-    } else if (!sorts || !share.hasLetters()) {
-      share.stoppedBy(() -> end(OUT_OF_MEMORY));
+      spilledByTag.put(delivery.deliveryTag(), place);
+      newDeliveries.add(delivery.toSpilledPlaceholder());
+    } else if (!sorts || !share.holdsDeadLetters()) {
+      share.setStopAction(() -> markEnded(OUT_OF_MEMORY_REASON));
       return false;
-    } else if (share.fitsInAll(delivery.size())) {
+    } else if (share.fitsTotalLimit(delivery.size())) {
       return false;
     } else {
-      arrived.add(delivery.dropped());
+      newDeliveries.add(delivery.toDroppedPlaceholder());
     }
-    share.observed(delivery.size());
+    share.recordSize(delivery.size());
     return true;
   }
 
   /** Passes what has arrived to the lanes. */
-  private void distribute(long now) {
+  private void distributeToLanes(long now) {
     List<RabbitDelivery> fresh;
     lock.lock();
     try {
-      if (arrived.isEmpty()) {
+      if (newDeliveries.isEmpty()) {
         return;
       }
-      fresh = arrived;
-      arrived = new ArrayList<>();
+      fresh = newDeliveries;
+      newDeliveries = new ArrayList<>();
     } finally {
       lock.unlock();
     }
     for (RabbitDelivery delivery : fresh) {
-      tags.handedOut(delivery.tag());
-      consumer(delivery.lane()).arrived(delivery, now);
+      tags.addUnsettled(delivery.deliveryTag());
+      consumerOf(delivery.lane()).onArrived(delivery, now);
     }
   }
 
-  private LaneConsumer consumer(int lane) {
-    return Objects.requireNonNull(consumers.get(lane));
+  private LaneConsumer consumerOf(int lane) {
+    return Objects.requireNonNull(consumersByLane.get(lane));
   }
 
   /**
@@ -362,64 +367,66 @@ public final class ConsumeChannel {
    *
    * @return false if the broker did not answer
    */
-  boolean adapt(PollDemand demand) {
+  boolean adaptPrefetchAndAck(PollDemand demand) {
     boolean answered =
         forEachLane(
             (lane, consumer, now) -> {
-              consumer.collect(now);
-              consumer.adapt(lane, demand, now);
+              consumer.collectRedeliveries(now);
+              consumer.adaptPrefetch(lane, demand, now);
             });
-    if (hasAccepted() && !isFilling() && (demand.settles() || areAcksDue(demand.since()))) {
-      flushedAt = demand.since();
-      flush();
+    if (hasPendingAcks()
+        && !isAwaitingPrefetchChange()
+        && (demand.mustFlushAcks() || areAcksDue(demand.startNanos()))) {
+      lastAckFlushNanos = demand.startNanos();
+      flushAcks();
     }
     return answered;
   }
 
   /** Whether accepted messages wait for their acknowledgement. */
-  boolean hasAccepted() {
-    return tags.hasAccepted();
+  boolean hasPendingAcks() {
+    return tags.hasPendingAcks();
   }
 
   private boolean areAcksDue(long now) {
-    for (LaneConsumer consumer : consumers.values()) {
+    for (LaneConsumer consumer : consumersByLane.values()) {
       if (consumer.window().needsCredit()) {
         return true;
       }
     }
-    return now - flushedAt >= ACK_INTERVAL_NANOS;
+    return now - lastAckFlushNanos >= ACK_INTERVAL_NANOS;
   }
 
   /** Completes the redeliveries, and acknowledges nothing; false if the broker did not answer. */
-  boolean collect() {
-    return forEachLane((lane, consumer, now) -> consumer.collect(now));
+  boolean collectRedeliveries() {
+    return forEachLane((lane, consumer, now) -> consumer.collectRedeliveries(now));
   }
 
   private interface LaneStep {
-    void take(int lane, LaneConsumer consumer, long now) throws IOException;
+    void apply(int lane, LaneConsumer consumer, long now) throws IOException;
   }
 
   private boolean forEachLane(LaneStep step) {
     try {
-      for (Map.Entry<Integer, LaneConsumer> lane : consumers.entrySet()) {
+      for (Map.Entry<Integer, LaneConsumer> lane : consumersByLane.entrySet()) {
         long now = System.nanoTime();
-        distribute(now);
-        synchronized (rejected) {
+        distributeToLanes(now);
+        synchronized (uncountedRejections) {
           countRejected();
-          step.take(lane.getKey(), lane.getValue(), now);
+          step.apply(lane.getKey(), lane.getValue(), now);
         }
       }
       return true;
     } catch (IOException | ShutdownSignalException e) {
-      end("changing the prefetch failed: " + RabbitVerdicts.describe(e));
-      return RabbitVerdicts.code(e).isPresent();
+      markEnded("changing the prefetch failed: " + RabbitVerdicts.describe(e));
+      return RabbitVerdicts.replyCode(e).isPresent();
     }
   }
 
   /** Whether acknowledgements wait for a change of the prefetch. */
-  boolean isFilling() {
-    for (LaneConsumer consumer : consumers.values()) {
-      if (consumer.isFilling()) {
+  boolean isAwaitingPrefetchChange() {
+    for (LaneConsumer consumer : consumersByLane.values()) {
+      if (consumer.isAwaitingPrefetchChange()) {
         return true;
       }
     }
@@ -429,25 +436,25 @@ public final class ConsumeChannel {
   /** Whether one of these lanes may receive more without another acknowledgement. */
   boolean expectsMore(IntPredicate lanes) {
     long now = System.nanoTime();
-    return consumers.entrySet().stream()
+    return consumersByLane.entrySet().stream()
         .anyMatch(lane -> lanes.test(lane.getKey()) && lane.getValue().expectsMore(now));
   }
 
   /** Whether a fixed prefetch could be much larger than when the channel was opened. */
-  boolean isNarrow() {
-    return consumers.values().stream().anyMatch(LaneConsumer::isNarrow);
+  boolean isFixedPrefetchTooSmall() {
+    return consumersByLane.values().stream().anyMatch(LaneConsumer::isFixedPrefetchTooSmall);
   }
 
   /** The limit that keeps a lane from delivering more, if any. */
-  Optional<String> limitReached(int lane) {
-    distribute(System.nanoTime());
-    return consumer(lane).limitReached();
+  Optional<String> describeReachedLimit(int lane) {
+    distributeToLanes(System.nanoTime());
+    return consumerOf(lane).describeReachedLimit();
   }
 
   /** Whether a lane needs a larger prefetch, which only a new channel can give it. */
-  boolean isOutgrown() {
-    for (LaneConsumer consumer : consumers.values()) {
-      if (consumer.isOutgrown()) {
+  boolean needsNewChannel() {
+    for (LaneConsumer consumer : consumersByLane.values()) {
+      if (consumer.needsNewChannel()) {
         return true;
       }
     }
@@ -455,19 +462,25 @@ public final class ConsumeChannel {
   }
 
   /** The lanes whose queues are known to have been deleted. */
-  Set<Integer> deleted() {
-    return deleted;
+  Set<Integer> deletedLanes() {
+    return deletedLanes;
   }
 
   /** The unsettled messages, which the end of the channel returns to queues that count that. */
-  List<Returned> returned() {
-    distribute(System.nanoTime());
+  List<Returned> messagesToReturn() {
+    distributeToLanes(System.nanoTime());
     List<Returned> all = new ArrayList<>();
-    consumers.forEach(
+    consumersByLane.forEach(
         (lane, consumer) -> {
           QueueKind kind = target.queues.get(lane);
-          if (consumer.window().unsettled() > 0 && kind.counts() && !deleted.contains(lane)) {
-            all.add(new Returned(lane, consumer.window().unsettledByReturns(), kind.limit(server)));
+          if (consumer.window().unsettledCount() > 0
+              && kind.mayCountDeliveries()
+              && !deletedLanes.contains(lane)) {
+            all.add(
+                new Returned(
+                    lane,
+                    consumer.window().unsettledByReturns(),
+                    kind.deliveryLimit(serverVersion)));
           }
         });
     return all;
@@ -475,7 +488,7 @@ public final class ConsumeChannel {
 
   /** Whether an unsettled message was returned to its queue before. */
   boolean holdsRedeliveries() {
-    return consumers.values().stream().anyMatch(lane -> lane.window().holdsRedeliveries());
+    return consumersByLane.values().stream().anyMatch(lane -> lane.window().holdsRedeliveries());
   }
 
   /** The channel's unique, random name. */
@@ -484,27 +497,27 @@ public final class ConsumeChannel {
   }
 
   /** Whether there was no other consumer, so that this one is probably the active one. */
-  boolean cameFirst() {
-    return first;
+  boolean isFirstConsumer() {
+    return firstConsumer;
   }
 
   /** Why the channel ended, or null if it is open. */
-  @Nullable String ended() {
+  @Nullable String endReason() {
     lock.lock();
     try {
-      return end;
+      return endReason;
     } finally {
       lock.unlock();
     }
   }
 
   /** Moves received messages of a lane to a list, until it has at most this size. */
-  void take(int lane, int max, List<RabbitDelivery> taken) {
-    distribute(System.nanoTime());
-    LaneWindow window = consumer(lane).window();
-    if (window.hasDropped() && limit.lane(lane).settlesLetters()) {
-      if (window.collected() == 0) {
-        end(OUT_OF_MEMORY); // returns all letters together, and so in their order
+  void drainLaneTo(int lane, int max, List<RabbitDelivery> taken) {
+    distributeToLanes(System.nanoTime());
+    LaneWindow window = consumerOf(lane).window();
+    if (window.hasDroppedContent() && prefetchLimit.lane(lane).settlesLetters()) {
+      if (window.collectedCount() == 0) {
+        markEnded(OUT_OF_MEMORY_REASON); // returns all letters together, and so in their order
       }
       return;
     }
@@ -512,13 +525,13 @@ public final class ConsumeChannel {
     long read = 0;
     lock.lock();
     try {
-      while (end == null && taken.size() < max && read < MOST_READ) {
-        RabbitDelivery next = window.take();
+      while (endReason == null && taken.size() < max && read < MAX_SPILL_READ_BYTES) {
+        RabbitDelivery next = window.pollReady();
         if (next == null) {
           break;
         }
         if (next.isSpilled()) {
-          next = reload(next);
+          next = readSpilled(next);
           read += next.size();
         } else {
           freed += next.size();
@@ -526,51 +539,51 @@ public final class ConsumeChannel {
         taken.add(next);
       }
       if (freed > 0) {
-        limit.lane(lane).taken(freed);
+        prefetchLimit.lane(lane).onPolled(freed);
       }
     } catch (IOException e) {
-      end("reading a message from its temporary file failed: " + e);
+      markEnded("reading a message from its temporary file failed: " + e);
     } finally {
       lock.unlock();
     }
   }
 
-  private RabbitDelivery reload(RabbitDelivery placeholder) throws IOException {
-    Spilled place = Objects.requireNonNull(spilled.remove(placeholder.tag()));
+  private RabbitDelivery readSpilled(RabbitDelivery placeholder) throws IOException {
+    Spilled place = Objects.requireNonNull(spilledByTag.remove(placeholder.deliveryTag()));
     try {
-      return delivery(placeholder.lane(), limit.files().read(place));
+      return toRabbitDelivery(placeholder.lane(), prefetchLimit.spillFiles().read(place));
     } finally {
-      limit.files().release(place);
+      prefetchLimit.spillFiles().release(place);
     }
   }
 
   /** Marks a delivery as accepted; false if it can no longer be acknowledged. */
   boolean accept(RabbitDelivery delivery) {
-    synchronized (rejected) {
+    synchronized (uncountedRejections) {
       if (delivery.isRejected()) {
         countRejected();
         return true;
       }
     }
-    if (ended() != null || !tags.accept(delivery.tag())) {
+    if (endReason() != null || !tags.accept(delivery.deliveryTag())) {
       return false;
     }
-    acknowledged.add(delivery.lane());
-    consumer(delivery.lane()).accepted(delivery);
+    lanesWithAcks.add(delivery.lane());
+    consumerOf(delivery.lane()).onAccepted(delivery);
     return true;
   }
 
   /** Acknowledges all accepted messages. */
-  private void flush() {
-    if (ended() != null) {
+  private void flushAcks() {
+    if (endReason() != null) {
       return;
     }
     try {
-      tags.flush(channel::basicAck);
+      tags.flushAcks(channel::basicAck);
       long now = System.nanoTime();
-      consumers.values().forEach(consumer -> consumer.acknowledged(now));
+      consumersByLane.values().forEach(consumer -> consumer.onAcknowledged(now));
     } catch (IOException | AlreadyClosedException e) {
-      end("acknowledging failed: " + RabbitVerdicts.describe(e));
+      markEnded("acknowledging failed: " + RabbitVerdicts.describe(e));
     }
   }
 
@@ -581,25 +594,25 @@ public final class ConsumeChannel {
    *
    * @return false if the broker did not answer
    */
-  boolean leave(DeliveryLimits limits) {
+  boolean closeGracefully(DeliveryLimits limits) {
     try {
       cancelFinished();
-      flush();
+      flushAcks();
       // The broker's channel holds back acknowledgements while 32 commands to a queue are
       // unanswered. The first barrier is answered after those, which releases the others; the
       // second one after them.
-      for (int lane : acknowledged) {
-        barrier(target.queue(lane));
-        barrier(target.queue(lane));
+      for (int lane : lanesWithAcks) {
+        awaitQueueBarrier(target.queue(lane));
+        awaitQueueBarrier(target.queue(lane));
       }
-      ReturnCheck check = ReturnCheck.before(channel, target, returned());
-      end("left");
+      ReturnCheck check = ReturnCheck.countBeforeClose(channel, target, messagesToReturn());
+      markEnded("left");
       channel.close();
-      limits.returned(returned(), check.missingAfterClose());
+      limits.onChannelEnded(messagesToReturn(), check.missingAfterClose());
       return true;
     } catch (IOException | TimeoutException | RuntimeException e) {
-      giveUp("leaving failed: " + RabbitVerdicts.describe(e));
-      limits.returned(returned(), Map.of());
+      abort("leaving failed: " + RabbitVerdicts.describe(e));
+      limits.onChannelEnded(messagesToReturn(), Map.of());
       return false;
     }
   }
@@ -611,12 +624,12 @@ public final class ConsumeChannel {
    * one more is not held back.
    */
   private void cancelFinished() throws IOException {
-    distribute(System.nanoTime());
-    if (tags.areSettled()) {
-      for (Map.Entry<Integer, LaneConsumer> lane : consumers.entrySet()) {
+    distributeToLanes(System.nanoTime());
+    if (tags.areAllSettled()) {
+      for (Map.Entry<Integer, LaneConsumer> lane : consumersByLane.entrySet()) {
         if (lane.getValue().window().isFull()) {
           lane.getValue().cancel();
-          acknowledged.remove(lane.getKey());
+          lanesWithAcks.remove(lane.getKey());
         }
       }
     }
@@ -627,7 +640,7 @@ public final class ConsumeChannel {
    * is logged by the queue, as acknowledgements are, while a passive declaration overtakes them.
    * With a single active consumer, this one waits behind it, and disappears with the channel.
    */
-  private void barrier(String queue) throws IOException {
+  private void awaitQueueBarrier(String queue) throws IOException {
     channel.basicConsume(queue, false, (consumer, message) -> {}, consumer -> {});
   }
 
@@ -635,15 +648,15 @@ public final class ConsumeChannel {
    * Closes the channel without waiting for the broker. If only a consumer was cancelled, the
    * acknowledgements are still sent.
    */
-  void giveUp(String why) {
-    end(why);
+  void abort(String why) {
+    markEnded(why);
     // The messages are freed now, since the client keeps this object until the broker has
     // answered the close, behind all that it has sent.
-    distribute(System.nanoTime());
-    consumers.values().forEach(consumer -> consumer.window().discard());
+    distributeToLanes(System.nanoTime());
+    consumersByLane.values().forEach(consumer -> consumer.window().discardWaiting());
     try {
       if (channel.isOpen()) {
-        tags.flush(channel::basicAck);
+        tags.flushAcks(channel::basicAck);
       }
     } catch (IOException | AlreadyClosedException e) {
       // Without these acknowledgements, accepted messages are redelivered, as after every lost
@@ -652,18 +665,18 @@ public final class ConsumeChannel {
     Channels.abortInBackground(channel);
   }
 
-  private void end(String why) {
+  private void markEnded(String why) {
     lock.lock();
     try {
-      if (end == null) {
-        end = why;
-        lanes.forEach(lane -> limit.lane(lane).ended());
-        spilled.values().forEach(limit.files()::release);
-        spilled.clear();
+      if (endReason == null) {
+        endReason = why;
+        lanes.forEach(lane -> prefetchLimit.lane(lane).onChannelEnded());
+        spilledByTag.values().forEach(prefetchLimit.spillFiles()::release);
+        spilledByTag.clear();
       }
     } finally {
       lock.unlock();
     }
-    signal.ring();
+    signal.signalAll();
   }
 }

@@ -40,16 +40,16 @@ public final class DeadLetterExchanges {
   private static final Logger log = LoggerFactory.getLogger(DeadLetterExchanges.class);
 
   /** How long an answer of the management API is used. */
-  private static final long FRESH_NANOS = Duration.ofSeconds(20).toNanos();
+  private static final long ROUTE_CACHE_NANOS = Duration.ofSeconds(20).toNanos();
 
   private final SupervisedConnection connection;
-  private final Duration patience;
-  private final Function<String, Fact<Optional<DeadLetterRoute>>> management;
-  private final Map<String, Executor> threads = new ConcurrentHashMap<>();
-  private final Map<String, Answer> answers = new ConcurrentHashMap<>();
+  private final Duration timeout;
+  private final Function<String, Fact<Optional<DeadLetterRoute>>> routeLookup;
+  private final Map<String, Executor> executorsByQueue = new ConcurrentHashMap<>();
+  private final Map<String, Answer> cachedRoutesByQueue = new ConcurrentHashMap<>();
   private final OncePerMinute warnings = new OncePerMinute();
 
-  private record Answer(Fact<Optional<DeadLetterRoute>> route, long at) {}
+  private record Answer(Fact<Optional<DeadLetterRoute>> route, long fetchedAtNanos) {}
 
   /** Rejects a delivery on its own channel, and returns when the broker has received that. */
   interface Rejection {
@@ -59,23 +59,23 @@ public final class DeadLetterExchanges {
   /**
    * The connection is started only when the first dead letter is copied.
    *
-   * @param management reads the route of a queue, with its policy
+   * @param routeLookup reads the route of a queue, with its policy
    */
   public DeadLetterExchanges(
       SupervisedConnection connection,
-      Duration patience,
-      Function<String, Fact<Optional<DeadLetterRoute>>> management) {
+      Duration timeout,
+      Function<String, Fact<Optional<DeadLetterRoute>>> routeLookup) {
     this.connection = connection;
-    this.patience = patience;
-    this.management = management;
+    this.timeout = timeout;
+    this.routeLookup = routeLookup;
   }
 
   /** Whether a queue is known to have a route. May wait for the management API. */
   boolean hasRoute(String queue, QueueKind kind) {
-    if (kind.deadLetters().isPresent()) {
+    if (kind.deadLetterRoute().isPresent()) {
       return true;
     }
-    Fact<Optional<DeadLetterRoute>> route = ask(queue);
+    Fact<Optional<DeadLetterRoute>> route = lookUpRoute(queue);
     if (route.value().isEmpty() && warnings.allows("unknown " + queue)) {
       log.warn(
           "No dead-letter exchange of queue {} is known, so its rejected messages stay: {}. If it"
@@ -87,26 +87,26 @@ public final class DeadLetterExchanges {
     return route.value().flatMap(known -> known).isPresent();
   }
 
-  private Fact<Optional<DeadLetterRoute>> ask(String queue) {
-    Answer last = answers.get(queue);
-    if (last == null || System.nanoTime() - last.at > FRESH_NANOS) {
-      last = new Answer(management.apply(queue), System.nanoTime());
-      answers.put(queue, last);
+  private Fact<Optional<DeadLetterRoute>> lookUpRoute(String queue) {
+    Answer last = cachedRoutesByQueue.get(queue);
+    if (last == null || System.nanoTime() - last.fetchedAtNanos > ROUTE_CACHE_NANOS) {
+      last = new Answer(routeLookup.apply(queue), System.nanoTime());
+      cachedRoutesByQueue.put(queue, last);
     }
     return last.route;
   }
 
   CompletableFuture<Void> send(Delivery message, String queue, QueueKind kind, Rejection reject) {
     return CompletableFuture.runAsync(
-        () -> send(message, queue, route(queue, kind), reject),
-        threads.computeIfAbsent(queue, any -> threadOnDemand()));
+        () -> copyOrReject(message, queue, requireRoute(queue, kind), reject),
+        executorsByQueue.computeIfAbsent(queue, any -> newOnDemandExecutor()));
   }
 
-  private DeadLetterRoute route(String queue, QueueKind kind) {
-    return ask(queue)
+  private DeadLetterRoute requireRoute(String queue, QueueKind kind) {
+    return lookUpRoute(queue)
         .value()
         .flatMap(known -> known)
-        .or(kind::deadLetters)
+        .or(kind::deadLetterRoute)
         .orElseThrow(
             () ->
                 new TransportException(
@@ -115,24 +115,25 @@ public final class DeadLetterExchanges {
                         .formatted(queue)));
   }
 
-  private static Executor threadOnDemand() {
-    return Threads.pool("bowline-rabbitmq-dead-letters", 1, Duration.ofSeconds(1));
+  private static Executor newOnDemandExecutor() {
+    return Threads.newPool("bowline-rabbitmq-dead-letters", 1, Duration.ofSeconds(1));
   }
 
-  private void send(Delivery message, String queue, DeadLetterRoute route, Rejection reject) {
-    boolean unread = route.equals(DeadLetterRoute.UNREAD);
+  private void copyOrReject(
+      Delivery message, String queue, DeadLetterRoute route, Rejection reject) {
+    boolean unread = route.equals(DeadLetterRoute.UNREADABLE);
     String what =
         "store a dead letter of queue %s through %s"
             .formatted(queue, unread ? "a rejection" : "exchange '" + route.exchange() + "'");
     try {
       String obstacle =
-          unread ? "the queue's arguments cannot be read" : copy(message, queue, route, what);
+          unread ? "the queue's arguments cannot be read" : tryCopy(message, queue, route, what);
       if (obstacle != null) {
         warnOfRejections(queue, obstacle);
         reject.send();
       }
     } catch (IOException | TimeoutException | ShutdownSignalException e) {
-      throw RabbitVerdicts.asking(what, e);
+      throw RabbitVerdicts.requestFailure(what, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting to " + what, e);
@@ -140,11 +141,12 @@ public final class DeadLetterExchanges {
   }
 
   /** Returns null when the copy is stored, or why the exchange takes no copies. */
-  private @Nullable String copy(Delivery message, String queue, DeadLetterRoute route, String what)
+  private @Nullable String tryCopy(
+      Delivery message, String queue, DeadLetterRoute route, String what)
       throws IOException, TimeoutException, InterruptedException {
     connection.start();
     try {
-      if (isStored(message, queue, route)) {
+      if (publishAndAwaitConfirm(message, queue, route)) {
         return null;
       }
     } catch (IOException | ShutdownSignalException e) {
@@ -162,7 +164,7 @@ public final class DeadLetterExchanges {
 
   /** Throws if the exchange does not exist. Passes if the user may not even look for it. */
   private void requireExchange(String exchange) throws IOException {
-    Channel channel = Channels.open(connection.await(patience));
+    Channel channel = Channels.open(connection.awaitConnection(timeout));
     try {
       channel.exchangeDeclarePassive(exchange);
     } catch (IOException | ShutdownSignalException e) {
@@ -186,9 +188,9 @@ public final class DeadLetterExchanges {
   }
 
   /** Uses a new channel, so that a late answer is never taken for that of another copy. */
-  private boolean isStored(Delivery message, String queue, DeadLetterRoute route)
+  private boolean publishAndAwaitConfirm(Delivery message, String queue, DeadLetterRoute route)
       throws IOException, TimeoutException, InterruptedException {
-    Channel channel = Channels.open(connection.await(patience));
+    Channel channel = Channels.open(connection.awaitConnection(timeout));
     try {
       AtomicBoolean returned = new AtomicBoolean();
       // Comes before the confirm.
@@ -196,11 +198,11 @@ public final class DeadLetterExchanges {
       channel.confirmSelect();
       channel.basicPublish(
           route.exchange(),
-          route.keyOf(message),
+          route.routingKeyOf(message),
           true,
-          route.properties(message, queue, Instant.now()),
+          route.toDeadLetterProperties(message, queue, Instant.now()),
           message.getBody());
-      return channel.waitForConfirms(patience.toMillis()) && !returned.get();
+      return channel.waitForConfirms(timeout.toMillis()) && !returned.get();
     } finally {
       Channels.abort(channel);
     }

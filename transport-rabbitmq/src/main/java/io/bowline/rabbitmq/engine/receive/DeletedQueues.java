@@ -19,23 +19,25 @@ final class DeletedQueues {
 
   private final ConsumeTarget target;
   private final LaneListener listener;
-  private final Set<Integer> reported = new HashSet<>();
+  private final Set<Integer> reportedLanes = new HashSet<>();
 
-  private final Optional<DeletionRecord> earlier;
+  private final Optional<DeletionRecord> earlierDeletion;
   private boolean earlierReported;
 
   /**
-   * @param earlier present if the queues were deleted and created again before this member joined
+   * @param earlierDeletion present if the queues were deleted and created again before this member
+   *     joined
    */
-  DeletedQueues(ConsumeTarget target, Optional<DeletionRecord> earlier, LaneListener listener) {
-    this.earlier = earlier;
+  DeletedQueues(
+      ConsumeTarget target, Optional<DeletionRecord> earlierDeletion, LaneListener listener) {
+    this.earlierDeletion = earlierDeletion;
     this.target = target;
     this.listener = listener;
   }
 
-  void found(Set<Integer> lanes) {
+  void reportDeleted(Set<Integer> lanes) {
     for (int lane : lanes) {
-      if (reported.add(lane)) {
+      if (reportedLanes.add(lane)) {
         String detail =
             ("Queue %s was deleted with its messages, and the group does not receive what was sent"
                     + " until it exists again. Send those messages again")
@@ -45,8 +47,8 @@ final class DeletedQueues {
     }
   }
 
-  void reportEarlier() {
-    if (earlier.isPresent() && !earlierReported) {
+  void reportEarlierDeletion() {
+    if (earlierDeletion.isPresent() && !earlierReported) {
       earlierReported = true;
       String detail =
           ("A queue of group %s on topic %s was deleted, with any dead letters that it held, and"
@@ -58,16 +60,16 @@ final class DeletedQueues {
   }
 
   /** Later members do not report the earlier deletion, if this one has. */
-  void forgetEarlier() {
+  void clearEarlierDeletion() {
     try {
-      earlier.filter(record -> earlierReported).ifPresent(DeletionRecord::clear);
+      earlierDeletion.filter(record -> earlierReported).ifPresent(DeletionRecord::clear);
     } catch (TransportException failure) {
       log.debug("The deletion of {} will be reported again", target.queue(0), failure);
     }
   }
 
   /** All queues exist, so the next missing one is a new loss. */
-  void consumedAgain() {
-    reported.clear();
+  void onAllQueuesConsumed() {
+    reportedLanes.clear();
   }
 }

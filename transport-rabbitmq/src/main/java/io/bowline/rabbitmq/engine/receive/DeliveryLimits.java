@@ -30,40 +30,46 @@ final class DeliveryLimits {
    * At most this many returns wait for the management API; further ones are judged by the declared
    * limit.
    */
-  private static final int MOST_PENDING = 4_096;
+  private static final int MAX_PENDING_RETURNS = 4_096;
 
   private final ConsumeTarget target;
-  private final Supplier<Fact<List<QueueFacts>>> facts;
+  private final Supplier<Fact<List<QueueFacts>>> queueFactsLookup;
   private final LaneListener listener;
-  private final Deque<Returned> pending = new ArrayDeque<>();
-  private CompletableFuture<List<QueueFacts>> answer = CompletableFuture.completedFuture(List.of());
+  private final Deque<Returned> pendingReturns = new ArrayDeque<>();
+  private CompletableFuture<List<QueueFacts>> fetchedQueueFacts =
+      CompletableFuture.completedFuture(List.of());
   private long lastIncident;
 
   /**
    * The unsettled messages of a lane at the end of its channel.
    *
-   * @param byReturns their number for each count of earlier returns
-   * @param limit the delivery limit without policies; negative for none
+   * @param countsByReturns their number for each count of earlier returns
+   * @param declaredLimit the delivery limit without policies; negative for none
    */
-  record Returned(int lane, Map<Integer, Integer> byReturns, long limit) {
-    long messages() {
-      return byReturns.values().stream().mapToLong(Integer::longValue).sum();
+  record Returned(int lane, Map<Integer, Integer> countsByReturns, long declaredLimit) {
+    long messageCount() {
+      return countsByReturns.values().stream().mapToLong(Integer::longValue).sum();
     }
 
     /**
      * How many messages this delivery limit drops: none if a higher count proves that it does not
      * apply.
      */
-    long droppedBy(long limit) {
-      boolean applies = limit >= 0 && byReturns.keySet().stream().allMatch(count -> count <= limit);
-      return applies && limit <= Integer.MAX_VALUE ? byReturns.getOrDefault((int) limit, 0) : 0;
+    long countDroppedBy(long limit) {
+      boolean applies =
+          limit >= 0 && countsByReturns.keySet().stream().allMatch(count -> count <= limit);
+      return applies && limit <= Integer.MAX_VALUE
+          ? countsByReturns.getOrDefault((int) limit, 0)
+          : 0;
     }
   }
 
   DeliveryLimits(
-      ConsumeTarget target, Supplier<Fact<List<QueueFacts>>> facts, LaneListener listener) {
+      ConsumeTarget target,
+      Supplier<Fact<List<QueueFacts>>> queueFactsLookup,
+      LaneListener listener) {
     this.target = target;
-    this.facts = facts;
+    this.queueFactsLookup = queueFactsLookup;
     this.listener = listener;
   }
 
@@ -72,17 +78,17 @@ final class DeliveryLimits {
    *
    * @param missing by lane, how many messages a {@link ReturnCheck} found missing
    */
-  void returned(List<Returned> lanes, Map<Integer, Long> missing) {
+  void onChannelEnded(List<Returned> lanes, Map<Integer, Long> missing) {
     for (Returned lane : lanes) {
-      long counted = Math.min(lane.messages(), missing.getOrDefault(lane.lane, 0L));
+      long counted = Math.min(lane.messageCount(), missing.getOrDefault(lane.lane, 0L));
       if (counted > 0) {
-        report(lane.lane, counted, "they are missing in the queue");
-      } else if (lane.byReturns.keySet().stream().anyMatch(count -> count > 0)
-          && pending.size() < MOST_PENDING) {
-        ask();
-        pending.add(lane);
+        reportLoss(lane.lane, counted, "they are missing in the queue");
+      } else if (lane.countsByReturns.keySet().stream().anyMatch(count -> count > 0)
+          && pendingReturns.size() < MAX_PENDING_RETURNS) {
+        fetchLimitsInBackground();
+        pendingReturns.add(lane);
       } else {
-        judge(lane, List.of());
+        reportIfDropped(lane, List.of());
       }
     }
   }
@@ -91,56 +97,56 @@ final class DeliveryLimits {
    * The limits are fetched in the background, since the management API may be as unreachable as the
    * broker.
    */
-  private void ask() {
-    if (pending.isEmpty()) {
-      answer =
+  private void fetchLimitsInBackground() {
+    if (pendingReturns.isEmpty()) {
+      fetchedQueueFacts =
           CompletableFuture.supplyAsync(
-                  () -> facts.get().value().orElse(List.of()),
+                  () -> queueFactsLookup.get().value().orElse(List.of()),
                   task -> Threads.runInBackground("bowline-rabbitmq-limits", task))
-              .exceptionally(this::unanswered);
+              .exceptionally(this::onLookupFailed);
     }
   }
 
-  private List<QueueFacts> unanswered(Throwable failure) {
+  private List<QueueFacts> onLookupFailed(Throwable failure) {
     log.debug("The delivery limits of topic {} cannot be read", target.topic(), failure);
     return List.of();
   }
 
   /** Reports the dropped messages, if the management API has answered by now. */
-  void report() {
-    if (!pending.isEmpty() && answer.isDone()) {
+  void reportIfLimitsKnown() {
+    if (!pendingReturns.isEmpty() && fetchedQueueFacts.isDone()) {
       reportAll();
     }
   }
 
   /** Reports all remaining dropped messages; waits for the management API, within its timeouts. */
   void reportAll() {
-    while (!pending.isEmpty()) {
-      judge(pending.remove(), answer.join());
+    while (!pendingReturns.isEmpty()) {
+      reportIfDropped(pendingReturns.remove(), fetchedQueueFacts.join());
     }
   }
 
   /** The limit of a queue that the management API shows, otherwise the declared one. */
-  static long limit(String queue, List<QueueFacts> queues, long declared) {
+  static long effectiveLimit(String queue, List<QueueFacts> queues, long declared) {
     return queues.stream()
         .filter(one -> one.name().equals(queue) && one.isQuorum())
-        .flatMap(one -> one.setting("delivery-limit").stream())
+        .flatMap(one -> one.effectiveSetting("delivery-limit").stream())
         .filter(Number.class::isInstance)
         .map(number -> ((Number) number).longValue())
         .findAny()
         .orElse(declared);
   }
 
-  private void judge(Returned lane, List<QueueFacts> queues) {
-    long limit = limit(target.queue(lane.lane), queues, lane.limit);
-    long dropped = lane.droppedBy(limit);
+  private void reportIfDropped(Returned lane, List<QueueFacts> queues) {
+    long limit = effectiveLimit(target.queue(lane.lane), queues, lane.declaredLimit);
+    long dropped = lane.countDroppedBy(limit);
     if (dropped > 0) {
       String unless = queues.isEmpty() ? ", unless a policy changes it" : "";
-      report(lane.lane, dropped, "the limit is " + limit + unless);
+      reportLoss(lane.lane, dropped, "the limit is " + limit + unless);
     }
   }
 
-  private void report(int lane, long messages, String evidence) {
+  private void reportLoss(int lane, long messages, String evidence) {
     lastIncident = Math.max(lastIncident + 1, System.currentTimeMillis());
     String detail =
         ("%d unfinished messages were returned to queue %s once more than its delivery limit allows"

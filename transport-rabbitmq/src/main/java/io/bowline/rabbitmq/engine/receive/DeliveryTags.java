@@ -24,7 +24,7 @@ final class DeliveryTags {
   }
 
   /** Adds a tag, which is higher than all earlier ones. */
-  void handedOut(long tag) {
+  void addUnsettled(long tag) {
     unsettled.add(tag);
   }
 
@@ -38,22 +38,22 @@ final class DeliveryTags {
   }
 
   /** Removes a tag that was rejected, and must not be acknowledged. */
-  void rejected(long tag) {
+  void removeRejected(long tag) {
     unsettled.remove(tag);
   }
 
   /** Whether every tag was accepted. */
-  boolean areSettled() {
+  boolean areAllSettled() {
     return unsettled.isEmpty();
   }
 
   /** Whether accepted tags wait for their acknowledgement. */
-  boolean hasAccepted() {
+  boolean hasPendingAcks() {
     return !accepted.isEmpty();
   }
 
   /** Acknowledges all accepted tags. */
-  void flush(Acks acks) throws IOException {
+  void flushAcks(Acks acks) throws IOException {
     if (accepted.isEmpty()) {
       return;
     }

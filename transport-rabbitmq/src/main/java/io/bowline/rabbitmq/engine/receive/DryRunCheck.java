@@ -30,28 +30,29 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
   /** Checks the queues of a replay's group, and no others; waits for the management API. */
   static DryRunCheck of(
       ConsumeTarget target, Version server, Supplier<Fact<List<QueueFacts>>> management) {
-    if (!target.isOfReplay()) {
+    if (!target.isReplayGroup()) {
       return PASSED;
     }
-    Fact<List<QueueFacts>> facts = ask(management);
+    Fact<List<QueueFacts>> facts = fetchQueueFacts(management);
     List<QueueFacts> queues = facts.value().orElse(List.of());
     String warning = null;
     for (int lane = 0; lane < target.lanes(); lane++) {
       QueueKind kind = target.queues().get(lane);
       String queue = target.queue(lane);
       boolean shown = queues.stream().anyMatch(one -> one.name().equals(queue));
-      long limit = DeliveryLimits.limit(queue, queues, kind.limit(server));
+      long limit = DeliveryLimits.effectiveLimit(queue, queues, kind.deliveryLimit(server));
       if (limit >= 0 && limit < GroupQueues.DELIVERY_LIMIT) {
-        return new DryRunCheck(refusal(queue, limit, shown), null);
+        return new DryRunCheck(formatRefusal(queue, limit, shown), null);
       }
-      if (warning == null && kind.counts() && !shown) {
-        warning = warning(queue, facts);
+      if (warning == null && kind.mayCountDeliveries() && !shown) {
+        warning = formatWarning(queue, facts);
       }
     }
     return new DryRunCheck(null, warning);
   }
 
-  private static Fact<List<QueueFacts>> ask(Supplier<Fact<List<QueueFacts>>> management) {
+  private static Fact<List<QueueFacts>> fetchQueueFacts(
+      Supplier<Fact<List<QueueFacts>>> management) {
     try {
       return management.get();
     } catch (RuntimeException unreadable) {
@@ -60,7 +61,7 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
     }
   }
 
-  private static String refusal(String queue, long limit, boolean shown) {
+  private static String formatRefusal(String queue, long limit, boolean shown) {
     return ("Queue %s has a delivery limit of %d, so its dead letters were not fetched: each look"
             + " at them counts as a delivery, and the broker drops them at the limit. Raise the"
             + " limit of that queue to %d, or replay them without a dry run%s")
@@ -71,7 +72,7 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
             shown ? "" : ". Bowline sees a policy only with ?management= in the address");
   }
 
-  private static String warning(String queue, Fact<List<QueueFacts>> facts) {
+  private static String formatWarning(String queue, Fact<List<QueueFacts>> facts) {
     return ("Each look at dead letters counts as a delivery: if a policy sets a delivery-limit for"
             + " their queues, the broker drops them at that limit. The policy of queue %s was not"
             + " checked: %s")
@@ -82,7 +83,7 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
                 : facts.why() + "; " + facts.remedy());
   }
 
-  boolean refuses() {
+  boolean isRefused() {
     return refusal != null;
   }
 

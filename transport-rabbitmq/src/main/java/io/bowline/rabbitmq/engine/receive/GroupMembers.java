@@ -25,20 +25,20 @@ import org.jspecify.annotations.Nullable;
  * polling thread; its updates never wait for an answer.
  */
 final class GroupMembers {
-  private static final long PAUSE = Duration.ofSeconds(1).toNanos();
-  private static final int MOST_TRIES = 4;
+  private static final long COUNT_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final int MAX_TRIES = 4;
 
   private final String queue;
   private final QueueProbe probe;
   private final Backoff backoff = LaneShare.consumeBackoff();
   private @Nullable Channel channel;
-  private @Nullable CompletableFuture<Integer> answer;
-  private @Nullable String failure;
-  private long askedAt;
+  private @Nullable CompletableFuture<Integer> pendingCount;
+  private @Nullable String joinFailure;
+  private long lastRequestNanos;
 
   GroupMembers(String queue, SupervisedConnection consuming, Signal signal) {
     this.queue = queue;
-    this.probe = new QueueProbe(consuming, List.of(queue), signal::ring);
+    this.probe = new QueueProbe(consuming, List.of(queue), signal::signalAll);
   }
 
   /**
@@ -48,14 +48,14 @@ final class GroupMembers {
   static boolean isAlone(Channel asking, String queue) throws IOException {
     long members = 0;
     // A quorum queue that answers late is reported without consumers.
-    for (int tries = 0; members == 0 && tries < MOST_TRIES; tries++) {
+    for (int tries = 0; members == 0 && tries < MAX_TRIES; tries++) {
       members = asking.consumerCount(queue);
     }
     return members == 1;
   }
 
   /** Whether this queue is known to have several consumers; waits for the answer. */
-  static boolean areSeveral(Connection connection, String queue) {
+  static boolean hasSeveralConsumers(Connection connection, String queue) {
     try {
       Channel asking = Channels.open(connection);
       try {
@@ -69,22 +69,24 @@ final class GroupMembers {
   }
 
   /** Whether this member has not joined the queue of members, and may try now. */
-  boolean isWaiting() {
+  boolean isReadyToJoin() {
     Channel last = channel;
-    return (last == null || !last.isOpen()) && backoff.isOver(System.nanoTime()) && probe.isOver();
+    return (last == null || !last.isOpen())
+        && backoff.isOver(System.nanoTime())
+        && probe.canConsume();
   }
 
   /** Why the last attempt to join was refused; null if it was not. */
-  @Nullable String failure() {
-    return failure;
+  @Nullable String joinFailure() {
+    return joinFailure;
   }
 
   /** Starts to consume the queue of members, unless this member already does or must still wait. */
   void join(Connection connection) throws IOException {
-    if (!isWaiting()) {
+    if (!isReadyToJoin()) {
       return;
     }
-    failure = null;
+    joinFailure = null;
     Channel joining = null;
     try {
       joining = Channels.open(connection);
@@ -93,37 +95,37 @@ final class GroupMembers {
       if (joining != null) {
         Channels.abort(joining);
       }
-      if (probe.failed(e)) {
+      if (probe.startIfConnectionEnded(e)) {
         return;
       }
-      failure = RabbitVerdicts.describe(e);
-      backoff.failed(System.nanoTime());
+      joinFailure = RabbitVerdicts.describe(e);
+      backoff.recordFailure(System.nanoTime());
       throw e;
     }
     backoff.reset();
-    answer = null;
+    pendingCount = null;
     channel = joining;
   }
 
   /**
    * The number of members if a new answer has arrived, else 0; repeats the request at intervals.
    */
-  int update() {
-    CompletableFuture<Integer> waiting = answer;
+  int pollMemberCount() {
+    CompletableFuture<Integer> waiting = pendingCount;
     if (waiting != null && waiting.isDone()) {
-      answer = null;
+      pendingCount = null;
       return waiting.exceptionally(failure -> 0).join();
     }
     Channel current = channel;
     long now = System.nanoTime();
-    if (waiting == null && current != null && now - askedAt > PAUSE) {
-      askedAt = now;
-      answer = ask(current);
+    if (waiting == null && current != null && now - lastRequestNanos > COUNT_INTERVAL_NANOS) {
+      lastRequestNanos = now;
+      pendingCount = requestMemberCount(current);
     }
     return 0;
   }
 
-  private @Nullable CompletableFuture<Integer> ask(Channel current) {
+  private @Nullable CompletableFuture<Integer> requestMemberCount(Channel current) {
     try {
       return current
           .asyncCompletableRpc(new AMQP.Queue.Declare.Builder().queue(queue).passive().build())

@@ -20,60 +20,60 @@ import java.util.Optional;
  */
 final class LaneConsumer {
   /** The pause after a change of the prefetch, in which the handlers' new rate can be measured. */
-  private static final long AFTER_CHANGE = Duration.ofMillis(50).toNanos();
+  private static final long PAUSE_AFTER_CHANGE_NANOS = Duration.ofMillis(50).toNanos();
 
   /** The pause after a change of the prefetch was not needed, or not possible. */
-  private static final long AFTER_ATTEMPT = Duration.ofSeconds(1).toNanos();
+  private static final long PAUSE_AFTER_ATTEMPT_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** A backlog uses up a consumer's credit within three round trips plus this margin. */
-  private static final long FILL_MARGIN = Duration.ofMillis(20).toNanos();
+  private static final long FILL_MARGIN_NANOS = Duration.ofMillis(20).toNanos();
 
   /**
    * A queue counts as empty if nothing arrives for this much longer than a backlog needs to use up
    * the credit.
    */
-  private static final long QUIET_MARGIN = Duration.ofMillis(100).toNanos();
+  private static final long QUIET_MARGIN_NANOS = Duration.ofMillis(100).toNanos();
 
   /** The longest wait for the next of the messages that the queue reported as ready. */
-  private static final long ANNOUNCED_WITHIN = Duration.ofSeconds(10).toNanos();
+  private static final long READY_MESSAGE_TIMEOUT_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** With a longer round trip, more redeliveries on their way could make requests time out. */
-  private static final long SLOW_LINK = Duration.ofSeconds(3).toNanos();
+  private static final long SLOW_ROUND_TRIP_NANOS = Duration.ofSeconds(3).toNanos();
 
-  private static final Map<String, Object> AHEAD = Map.of("x-priority", 1);
+  private static final Map<String, Object> HIGH_PRIORITY_ARGUMENTS = Map.of("x-priority", 1);
 
   private final Source source;
   private final Replacement replacement;
   private final PrefetchLimit.Lane limit;
-  private final int least;
+  private final int minPrefetch;
   private final LaneWindow window;
-  private final PrefetchRule rule;
-  private long consumers;
-  private int announced;
-  private long roundTrip;
-  private long creditedAt;
-  private long arrivedAt;
-  private long nextChange;
-  private long fillingSince;
-  private boolean filling;
-  private boolean outgrown;
+  private final PrefetchRule prefetchRule;
+  private long consumersStarted;
+  private int expectedMessages;
+  private long roundTripNanos;
+  private long lastCreditNanos;
+  private long lastArrivalNanos;
+  private long nextChangeNanos;
+  private long awaitingChangeSinceNanos;
+  private boolean awaitingPrefetchChange;
+  private boolean needsNewChannel;
 
   /**
    * A queue on a channel.
    *
-   * @param name starts the names of its consumers; unique on the channel
-   * @param members the queue by which the members of the group are counted
+   * @param consumerTagPrefix starts the names of its consumers; unique on the channel
+   * @param membersQueue the queue by which the members of the group are counted
    */
   record Source(
       Channel channel,
       String queue,
-      String name,
-      String members,
-      DeliverCallback deliver,
-      CancelCallback cancelled) {
+      String consumerTagPrefix,
+      String membersQueue,
+      DeliverCallback onDelivery,
+      CancelCallback onCancel) {
 
-    boolean isAlone() throws IOException {
-      return GroupMembers.isAlone(channel, members);
+    boolean isOnlyMember() throws IOException {
+      return GroupMembers.isAlone(channel, membersQueue);
     }
   }
 
@@ -87,60 +87,63 @@ final class LaneConsumer {
     this.source = source;
     this.replacement = replacement;
     this.limit = limit;
-    this.least = replacement == Replacement.NEVER ? limit.fixed(sorts) : limit.first();
+    this.minPrefetch =
+        replacement == Replacement.NEVER ? limit.fixedPrefetch(sorts) : limit.initialPrefetch();
     this.window = new LaneWindow(sorts);
-    this.nextChange = System.nanoTime();
-    this.rule = new PrefetchRule(least, nextChange);
-    window.consumedBy(consume(least, Map.of()), least);
+    this.nextChangeNanos = System.nanoTime();
+    this.prefetchRule = new PrefetchRule(minPrefetch, nextChangeNanos);
+    window.addConsumer(startConsumer(minPrefetch, Map.of()), minPrefetch);
   }
 
   LaneWindow window() {
     return window;
   }
 
-  void arrived(RabbitDelivery delivery, long now) {
-    window.arrived(delivery);
-    arrivedAt = now;
-    announced = Math.max(0, announced - 1);
+  void onArrived(RabbitDelivery delivery, long now) {
+    window.onArrived(delivery);
+    lastArrivalNanos = now;
+    expectedMessages = Math.max(0, expectedMessages - 1);
   }
 
-  void accepted(RabbitDelivery delivery) {
-    window.accepted(delivery);
-    rule.accepted();
+  void onAccepted(RabbitDelivery delivery) {
+    window.onAccepted(delivery);
+    prefetchRule.onAccepted();
   }
 
   /** All accepted messages were acknowledged. */
-  void acknowledged(long now) {
-    if (window.acknowledged()) {
-      creditedAt = now;
+  void onAcknowledged(long now) {
+    if (window.onAcknowledged()) {
+      lastCreditNanos = now;
     }
   }
 
   /** Whether more messages may arrive shortly without another acknowledgement. */
   boolean expectsMore(long now) {
-    return window.collected() > 0 || (!window.isFull() && isRecent(creditedAt, now));
+    return window.collectedCount() > 0 || (!window.isFull() && isRecent(lastCreditNanos, now));
   }
 
   private boolean isRecent(long time, long now) {
-    return now - time < fillTime() + QUIET_MARGIN;
+    return now - time < fillTimeNanos() + QUIET_MARGIN_NANOS;
   }
 
-  private long fillTime() {
-    return FILL_MARGIN + 3 * roundTrip;
+  private long fillTimeNanos() {
+    return FILL_MARGIN_NANOS + 3 * roundTripNanos;
   }
 
   /** Fetches the remaining redeliveries, as far as the limit allows. */
-  void collect(long now) throws IOException {
-    if (window.collected() == 0) {
+  void collectRedeliveries(long now) throws IOException {
+    if (window.collectedCount() == 0) {
       return;
     }
     boolean continues;
     if (window.isFull()) {
-      continues = (roundTrip < SLOW_LINK || collectingStep() > 0) && collectMore();
-    } else if (announced > 0) {
-      continues = Math.min(now - arrivedAt, now - creditedAt) < ANNOUNCED_WITHIN;
+      continues =
+          (roundTripNanos < SLOW_ROUND_TRIP_NANOS || collectingStep() > 0) && tryCollectMore();
+    } else if (expectedMessages > 0) {
+      continues =
+          Math.min(now - lastArrivalNanos, now - lastCreditNanos) < READY_MESSAGE_TIMEOUT_NANOS;
     } else {
-      continues = isRecent(arrivedAt, now) || isRecent(creditedAt, now);
+      continues = isRecent(lastArrivalNanos, now) || isRecent(lastCreditNanos, now);
     }
     if (!continues) {
       window.endCollecting();
@@ -151,96 +154,107 @@ final class LaneConsumer {
    * Requests more redeliveries in small steps, since the last one also fetches messages that
    * nothing has asked for.
    */
-  private boolean collectMore() throws IOException {
+  private boolean tryCollectMore() throws IOException {
     AMQP.Queue.DeclareOk queue = source.channel.queueDeclarePassive(source.queue);
     // A queue that answers late is reported as empty and without consumers.
     boolean empty = queue.getMessageCount() == 0 && queue.getConsumerCount() > 0;
-    announce(queue.getMessageCount());
+    expectMessages(queue.getMessageCount());
     boolean continues = !empty && extendToCollect();
     if (!continues && queue.getMessageCount() > 0) {
-      limit.collectedOnly(window.collected(), source.queue);
+      limit.onCollectionIncomplete(window.collectedCount(), source.queue);
     }
     return continues;
   }
 
   private int collectingStep() {
-    return limit.collectingStep(window.hasDropped());
+    return limit.collectingStep(window.hasDroppedContent());
   }
 
   private boolean extendToCollect() throws IOException {
     int letters = collectingStep();
     if (letters > 0) {
-      return extend(letters, Integer.MAX_VALUE);
+      return tryRequestMore(letters, Integer.MAX_VALUE);
     }
-    int most = limit.mostCollected();
-    int step = Math.min(Math.max(least, window.collected() / 2), Math.max(limit.most(), most / 2));
-    return extend(step, most);
+    int most = limit.maxCollected();
+    int step =
+        Math.min(
+            Math.max(minPrefetch, window.collectedCount() / 2),
+            Math.max(limit.maxUnsettled(), most / 2));
+    return tryRequestMore(step, most);
   }
 
   /** The queue has this many messages ready for this consumer. */
-  void announce(int ready) {
-    announced = ready;
+  void expectMessages(int ready) {
+    expectedMessages = ready;
   }
 
   /** Changes the prefetch if that is due. A lane without room gets no larger one. */
-  void adapt(int lane, PollDemand demand, long now) throws IOException {
+  void adaptPrefetch(int lane, PollDemand demand, long now) throws IOException {
     if (replacement == Replacement.NEVER
-        || outgrown
-        || window.collected() > 0
-        || window.hasDropped()) {
-      filling = false;
+        || needsNewChannel
+        || window.collectedCount() > 0
+        || window.hasDroppedContent()) {
+      awaitingPrefetchChange = false;
       return;
     }
-    if (limit.looks()) {
+    if (limit.isDryRunWithFiles()) {
       if (window.isExhausted()) {
-        extend(lookingStep(), Integer.MAX_VALUE);
+        tryRequestMore(dryRunStep(), Integer.MAX_VALUE);
       }
       return;
     }
-    boolean paused = demand.room().applyAsInt(lane) == 0;
-    int wanted = wanted(demand.idle(), paused, now);
-    boolean wasFilling = filling;
-    filling = false;
-    boolean starved = !paused && window.isExhausted() && demand.starved().test(lane);
-    if (starved && extend(Math.min(Math.max(wanted, window.unsettled()), limit.most()), most())) {
+    boolean paused = demand.roomByLane().applyAsInt(lane) == 0;
+    int wanted = desiredPrefetch(demand.handlersIdle(), paused, now);
+    boolean wasFilling = awaitingPrefetchChange;
+    awaitingPrefetchChange = false;
+    boolean starved = !paused && window.isExhausted() && demand.isLaneStarved().test(lane);
+    if (starved
+        && tryRequestMore(
+            Math.min(Math.max(wanted, window.unsettledCount()), limit.maxUnsettled()),
+            maxUnsettled())) {
       return;
     }
-    if (wanted == window.prefetch() || now - nextChange < 0) {
+    if (wanted == window.prefetch() || now - nextChangeNanos < 0) {
       return;
     }
     if (window.isFull()) {
-      if (demand.hasTime(now)) {
-        replace(wanted, wanted > window.prefetch());
+      if (demand.hasTimeForChange(now)) {
+        tryChangePrefetch(wanted, wanted > window.prefetch());
       } else {
-        filling = true; // the lane stays without credit until a poll has time
-        fillingSince = now;
+        awaitingPrefetchChange = true; // the lane stays without credit until a poll has time
+        awaitingChangeSinceNanos = now;
       }
-    } else if (wasFilling && now - fillingSince > fillTime()) {
-      nextChange = now + AFTER_ATTEMPT; // without a backlog the prefetch has no effect
+    } else if (wasFilling && now - awaitingChangeSinceNanos > fillTimeNanos()) {
+      nextChangeNanos =
+          now + PAUSE_AFTER_ATTEMPT_NANOS; // without a backlog the prefetch has no effect
     } else {
-      fillingSince = wasFilling ? fillingSince : now;
-      filling = true;
+      awaitingChangeSinceNanos = wasFilling ? awaitingChangeSinceNanos : now;
+      awaitingPrefetchChange = true;
     }
   }
 
-  private int lookingStep() {
-    return window.takesAnotherLookingConsumer() ? limit.lookingStep(window.sorts()) : 0;
+  private int dryRunStep() {
+    return window.canAddDryRunConsumer() ? limit.dryRunStep(window.sortsRedeliveries()) : 0;
   }
 
-  private int wanted(boolean idle, boolean paused, long now) {
+  private int desiredPrefetch(boolean idle, boolean paused, long now) {
     int present = window.prefetch();
-    if (window.hasSpilled() && present > most()) {
+    if (window.hasSpilled() && present > maxUnsettled()) {
       // The next member must still be able to collect all messages that this one returns.
-      return window.unsettled() + most() <= limit.mostCollected() ? most() : present;
+      return window.unsettledCount() + maxUnsettled() <= limit.maxCollected()
+          ? maxUnsettled()
+          : present;
     }
     // The consumer takes three quarters of the usual prefetch only if its handlers lack
     // different keys.
-    boolean lacksKeys = idle && 4 * (window.unsettled() - window.waiting()) >= 3 * limit.usual();
+    boolean lacksKeys =
+        idle && 4 * (window.unsettledCount() - window.waitingCount()) >= 3 * limit.usualPrefetch();
     int free =
         Math.min(
-            (lacksKeys ? most() : limit.usual()) - window.waiting(),
-            most() - window.unsettledOfEarlierConsumers());
-    int wanted = rule.prefetch(new Load(present, window.unsettled(), free, idle), now);
+            (lacksKeys ? maxUnsettled() : limit.usualPrefetch()) - window.waitingCount(),
+            maxUnsettled() - window.unsettledOfEarlierConsumers());
+    int wanted =
+        prefetchRule.choosePrefetch(new Load(present, window.unsettledCount(), free, idle), now);
     return (wanted > present ? !paused : window.hasSpareConsumers()) ? wanted : present;
   }
 
@@ -248,12 +262,12 @@ final class LaneConsumer {
    * The most unsettled messages. Where a member's prefetch is fixed unless it is alone, the next
    * one could not collect more than the usual number.
    */
-  private int most() {
-    return replacement == Replacement.IF_ALONE ? limit.usual() : limit.most();
+  private int maxUnsettled() {
+    return replacement == Replacement.IF_ALONE ? limit.usualPrefetch() : limit.maxUnsettled();
   }
 
   /** The limit that keeps the queue from delivering more before a message is accepted, if any. */
-  Optional<String> limitReached() {
+  Optional<String> describeReachedLimit() {
     if (window.isNextDropped()) {
       return Optional.of(
           "its letters exceed the memory, and temporary files cannot take them: check"
@@ -262,9 +276,9 @@ final class LaneConsumer {
     boolean fixed = replacement == Replacement.NEVER;
     boolean grows =
         !fixed
-            && (limit.looks()
-                ? lookingStep() > 0
-                : window.unsettled() < most() && window.takesAnotherConsumer());
+            && (limit.isDryRunWithFiles()
+                ? dryRunStep() > 0
+                : window.unsettledCount() < maxUnsettled() && window.canAddConsumer());
     if (grows || !window.isExhausted()) {
       return Optional.empty();
     }
@@ -273,68 +287,76 @@ final class LaneConsumer {
             Locale.ROOT,
             "its %sprefetch of %,d messages is used up",
             fixed ? "fixed " : "",
-            window.unsettled()));
+            window.unsettledCount()));
   }
 
   /** Whether a fixed prefetch could be much larger than when the channel was opened. */
-  boolean isNarrow() {
-    return replacement == Replacement.NEVER && limit.usual() >= 4L * least;
+  boolean isFixedPrefetchTooSmall() {
+    return replacement == Replacement.NEVER && limit.usualPrefetch() >= 4L * minPrefetch;
   }
 
   /** Whether acknowledgements should wait for a moment, until the consumer has no credit. */
-  boolean isFilling() {
-    return filling;
+  boolean isAwaitingPrefetchChange() {
+    return awaitingPrefetchChange;
   }
 
   /** Whether the lane needs a larger prefetch, which only a new channel can give it. */
-  boolean isOutgrown() {
-    return outgrown;
+  boolean needsNewChannel() {
+    return needsNewChannel;
   }
 
   /** Asks for up to this many more messages; false if that is not possible. */
-  private boolean extend(int more, int most) throws IOException {
-    int allowed = Math.min(more, most - window.unsettled());
-    return allowed > 0 && replacement != Replacement.NEVER && !outgrown && replace(allowed, true);
+  private boolean tryRequestMore(int more, int unsettledLimit) throws IOException {
+    int allowed = Math.min(more, unsettledLimit - window.unsettledCount());
+    return allowed > 0
+        && replacement != Replacement.NEVER
+        && !needsNewChannel
+        && tryChangePrefetch(allowed, true);
   }
 
-  private boolean replace(int prefetch, boolean wider) throws IOException {
-    boolean replaced = window.takesAnotherConsumer() && takeOver(prefetch, wider);
-    nextChange = System.nanoTime() + (replaced ? AFTER_CHANGE : AFTER_ATTEMPT);
+  private boolean tryChangePrefetch(int prefetch, boolean wider) throws IOException {
+    boolean replaced = window.canAddConsumer() && tryReplaceConsumer(prefetch, wider);
+    nextChangeNanos =
+        System.nanoTime() + (replaced ? PAUSE_AFTER_CHANGE_NANOS : PAUSE_AFTER_ATTEMPT_NANOS);
     return replaced;
   }
 
-  private boolean takeOver(int prefetch, boolean wider) throws IOException {
+  private boolean tryReplaceConsumer(int prefetch, boolean wider) throws IOException {
     boolean asks = replacement == Replacement.IF_ALONE;
-    if (asks && !source.isAlone()) {
-      outgrown = wider;
+    if (asks && !source.isOnlyMember()) {
+      needsNewChannel = wider;
       return false;
     }
-    String next = consume(prefetch, replacement == Replacement.BY_PRIORITY ? AHEAD : Map.of());
-    if (asks && !source.isAlone()) { // a member that has just joined may wait ahead of the new one
+    String next =
+        startConsumer(
+            prefetch, replacement == Replacement.BY_PRIORITY ? HIGH_PRIORITY_ARGUMENTS : Map.of());
+    if (asks
+        && !source.isOnlyMember()) { // a member that has just joined may wait ahead of the new one
       source.channel.basicCancel(next);
-      outgrown = wider;
+      needsNewChannel = wider;
       return false;
     }
     cancel();
-    window.consumedBy(next, prefetch);
-    creditedAt = System.nanoTime();
+    window.addConsumer(next, prefetch);
+    lastCreditNanos = System.nanoTime();
     return true;
   }
 
   /** Cancels the consumer, which must have no credit. The next waiting one becomes active. */
   void cancel() throws IOException {
-    source.channel.basicCancel(window.consumer());
+    source.channel.basicCancel(window.currentConsumerTag());
   }
 
-  private String consume(int prefetch, Map<String, Object> arguments) throws IOException {
+  private String startConsumer(int prefetch, Map<String, Object> arguments) throws IOException {
     // RabbitMQ 3 returns the messages of a channel's consumers in the order of their names.
-    String name = String.format(Locale.ROOT, "%s-%012d", source.name, consumers++);
+    String name =
+        String.format(Locale.ROOT, "%s-%012d", source.consumerTagPrefix, consumersStarted++);
     source.channel.basicQos(prefetch, false);
     long start = System.nanoTime();
     source.channel.basicConsume(
-        source.queue, false, name, false, false, arguments, source.deliver, source.cancelled);
-    creditedAt = System.nanoTime();
-    roundTrip = creditedAt - start;
+        source.queue, false, name, false, false, arguments, source.onDelivery, source.onCancel);
+    lastCreditNanos = System.nanoTime();
+    roundTripNanos = lastCreditNanos - start;
     return name;
   }
 }

@@ -24,17 +24,17 @@ final class LaneShare {
   private final ConsumeTarget target;
   private final List<Integer> lanes;
   private final Signal signal;
-  private final PrefetchLimit limit;
+  private final PrefetchLimit prefetchLimit;
   private final DeliveryLimits deliveryLimits;
   private final QueueProbe probe;
-  private final Set<Integer> assigned = new TreeSet<>();
+  private final Set<Integer> assignedLanes = new TreeSet<>();
   private final Backoff backoff = consumeBackoff();
   private @Nullable ConsumeChannel channel;
 
   /** Why the last channel ended or could not be opened; null once one is open. */
   private @Nullable String failure;
 
-  private boolean handedOver;
+  private boolean newlyTakenOver;
 
   /** Which lanes a member keeps when it has received one too many, starting with the first. */
   enum Claim {
@@ -57,48 +57,49 @@ final class LaneShare {
       List<Integer> lanes,
       SupervisedConnection consuming,
       Signal signal,
-      PrefetchLimit limit,
+      PrefetchLimit prefetchLimit,
       DeliveryLimits deliveryLimits) {
     this.deliveryLimits = deliveryLimits;
     this.target = target;
     this.lanes = lanes;
     this.signal = signal;
-    this.limit = limit;
+    this.prefetchLimit = prefetchLimit;
     this.probe =
-        new QueueProbe(consuming, lanes.stream().map(target::queue).toList(), signal::ring);
+        new QueueProbe(consuming, lanes.stream().map(target::queue).toList(), signal::signalAll);
   }
 
   /** The channel, if it is open. */
   @Nullable ConsumeChannel channel() {
     ConsumeChannel current = channel;
-    return current == null || current.ended() != null ? null : current;
+    return current == null || current.endReason() != null ? null : current;
   }
 
   /**
-   * Whether a channel may be opened now. One that has ended must be {@linkplain #drop dropped}
-   * first: it may still be open at the broker, where it keeps the queue from every other consumer.
+   * Whether a channel may be opened now. One that has ended must be {@linkplain #dropChannel
+   * dropped} first: it may still be open at the broker, where it keeps the queue from every other
+   * consumer.
    */
-  boolean isWaiting() {
-    return channel == null && backoff.isOver(System.nanoTime()) && probe.isOver();
+  boolean canOpenChannel() {
+    return channel == null && backoff.isOver(System.nanoTime()) && probe.canConsume();
   }
 
   void open(Connection connection) throws IOException {
     try {
-      channel = ConsumeChannel.open(connection, target, lanes, signal, limit);
+      channel = ConsumeChannel.open(connection, target, lanes, signal, prefetchLimit);
       failure = null;
       backoff.reset();
     } catch (IOException | ShutdownSignalException e) {
       failure = RabbitVerdicts.describe(e);
-      if (!probe.failed(e)) {
-        backoff.failed(System.nanoTime());
+      if (!probe.startIfConnectionEnded(e)) {
+        backoff.recordFailure(System.nanoTime());
         throw e;
       }
     }
   }
 
   /** Why the channel ended, or null if it did not, or was dropped already. */
-  @Nullable String ended() {
-    return channel == null ? null : channel.ended();
+  @Nullable String endReason() {
+    return channel == null ? null : channel.endReason();
   }
 
   /** Why this share's lanes are not consumed; null if they are, or were given up in order. */
@@ -111,38 +112,38 @@ final class LaneShare {
   }
 
   /** The lanes whose queues the channel knows to have been deleted. */
-  Set<Integer> deleted() {
-    return channel == null ? Set.of() : channel.deleted();
+  Set<Integer> deletedLanes() {
+    return channel == null ? Set.of() : channel.deletedLanes();
   }
 
   /** Drops an ended channel, and returns its lanes that belonged to this member. */
-  Set<Integer> drop(String why) {
+  Set<Integer> dropChannel(String why) {
     ConsumeChannel last = channel;
     if (last != null) {
       failure = why;
-      last.giveUp(why);
-      deliveryLimits.returned(last.returned(), Map.of());
+      last.abort(why);
+      deliveryLimits.onChannelEnded(last.messagesToReturn(), Map.of());
     }
-    return forget();
+    return clearAssignment();
   }
 
   /** Releases all lanes in order; false if the broker did not answer. */
-  boolean leave() {
+  boolean releaseLanes() {
     probe.close();
     ConsumeChannel current = channel();
     if (current == null) {
-      drop("left");
+      dropChannel("left");
       return true;
     }
-    forget();
-    return current.leave(deliveryLimits);
+    clearAssignment();
+    return current.closeGracefully(deliveryLimits);
   }
 
-  private Set<Integer> forget() {
-    Set<Integer> before = new TreeSet<>(assigned);
-    assigned.clear();
+  private Set<Integer> clearAssignment() {
+    Set<Integer> before = new TreeSet<>(assignedLanes);
+    assignedLanes.clear();
     channel = null;
-    handedOver = false;
+    newlyTakenOver = false;
     return before;
   }
 
@@ -150,47 +151,49 @@ final class LaneShare {
    * Records that a lane has delivered a message, and so belongs to this member; returns whether
    * that is new.
    */
-  boolean assign(int lane) {
-    if (assigned.isEmpty()) {
-      handedOver = channel != null && !channel.cameFirst();
+  boolean markAssigned(int lane) {
+    if (assignedLanes.isEmpty()) {
+      newlyTakenOver = channel != null && !channel.isFirstConsumer();
     }
-    return assigned.add(lane);
+    return assignedLanes.add(lane);
   }
 
-  /** Whether these lanes came from another member since the last call of {@link #compared}. */
-  boolean isNew() {
-    return handedOver;
+  /**
+   * Whether these lanes came from another member since the last call of {@link #markEstablished}.
+   */
+  boolean isNewlyTakenOver() {
+    return newlyTakenOver;
   }
 
-  void compared() {
-    handedOver = false;
+  void markEstablished() {
+    newlyTakenOver = false;
   }
 
   Claim claim() {
-    if (assigned.isEmpty()) {
+    if (assignedLanes.isEmpty()) {
       return Claim.ASSUMED;
     }
     if (channel != null && channel.holdsRedeliveries()) {
       return Claim.REDELIVERED;
     }
-    return handedOver ? Claim.NEW : Claim.ESTABLISHED;
+    return newlyTakenOver ? Claim.NEW : Claim.ESTABLISHED;
   }
 
   /** The lanes known to belong to this member. */
-  Set<Integer> assigned() {
-    return assigned;
+  Set<Integer> assignedLanes() {
+    return assignedLanes;
   }
 
   /** How many lanes belong to this member, or probably do. */
-  int heldLanes() {
+  int heldLaneCount() {
     ConsumeChannel current = channel();
-    return current != null && current.cameFirst() ? lanes.size() : assigned.size();
+    return current != null && current.isFirstConsumer() ? lanes.size() : assignedLanes.size();
   }
 
   /** Whether the lane belongs to this member, or probably does. */
   boolean isHeld() {
     ConsumeChannel current = channel();
-    return current != null && (!assigned.isEmpty() || current.cameFirst());
+    return current != null && (!assignedLanes.isEmpty() || current.isFirstConsumer());
   }
 
   /**

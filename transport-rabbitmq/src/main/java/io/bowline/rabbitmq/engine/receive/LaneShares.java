@@ -27,14 +27,14 @@ import java.util.stream.IntStream;
 final class LaneShares {
 
   /** The most lanes that an error message lists. */
-  private static final int MOST_NAMED = 16;
+  private static final int MAX_LISTED_LANES = 16;
 
   private final List<LaneShare> shares = new ArrayList<>();
-  private final int allLanes;
-  private final Function<List<Integer>, LaneShare> newShare;
+  private final int laneCount;
+  private final Function<List<Integer>, LaneShare> shareFactory;
 
   /** The channel that is adapted first: the one after the last that had time. */
-  private int turn;
+  private int nextShareToAdapt;
 
   LaneShares(
       ConsumeTarget target,
@@ -42,17 +42,18 @@ final class LaneShares {
       Signal signal,
       PrefetchLimit limit,
       DeliveryLimits deliveryLimits) {
-    this.allLanes = target.lanes();
-    this.newShare = lanes -> new LaneShare(target, lanes, consuming, signal, limit, deliveryLimits);
+    this.laneCount = target.lanes();
+    this.shareFactory =
+        lanes -> new LaneShare(target, lanes, consuming, signal, limit, deliveryLimits);
   }
 
   /** Distributes the lanes over this many channels, while none is open. */
-  void spread(int count) {
+  void spreadOverChannels(int count) {
     shares.clear();
     for (int share = 0; share < count; share++) {
       shares.add(
-          newShare.apply(
-              IntStream.iterate(share, lane -> lane < allLanes, lane -> lane + count)
+          shareFactory.apply(
+              IntStream.iterate(share, lane -> lane < laneCount, lane -> lane + count)
                   .boxed()
                   .toList()));
     }
@@ -62,13 +63,13 @@ final class LaneShares {
     return shares;
   }
 
-  LaneShare of(int lane) {
+  LaneShare shareOf(int lane) {
     return shares.get(lane % shares.size());
   }
 
   /** Whether some channels are closed and may be opened now. */
-  boolean areWaiting() {
-    return shares.stream().anyMatch(LaneShare::isWaiting);
+  boolean canOpenChannels() {
+    return shares.stream().anyMatch(LaneShare::canOpenChannel);
   }
 
   /**
@@ -76,10 +77,10 @@ final class LaneShares {
    *
    * @throws IOException with the first failure as its cause
    */
-  void open(Connection connection) throws IOException {
+  void openChannels(Connection connection) throws IOException {
     AtomicReference<Exception> first = new AtomicReference<>();
-    AtOnce.each(
-        shares.stream().filter(LaneShare::isWaiting).toList(),
+    AtOnce.runForEach(
+        shares.stream().filter(LaneShare::canOpenChannel).toList(),
         share -> {
           try {
             if (connection.isOpen()) {
@@ -95,7 +96,7 @@ final class LaneShares {
   }
 
   /** Applies a step to the open channels, until one returns false; whether none did. */
-  boolean allChannels(Predicate<ConsumeChannel> step) {
+  boolean allChannelsMatch(Predicate<ConsumeChannel> step) {
     for (LaneShare share : shares) {
       ConsumeChannel channel = share.channel();
       if (channel != null && !step.test(channel)) {
@@ -106,26 +107,26 @@ final class LaneShares {
   }
 
   /** Adapts the open channels in turn, until the broker does not answer. */
-  void adapt(PollDemand demand) {
-    int first = turn;
+  void adaptPrefetch(PollDemand demand) {
+    int first = nextShareToAdapt;
     for (int i = 0; i < shares.size(); i++) {
       int share = (first + i) % shares.size();
-      if (demand.hasTime(System.nanoTime())) {
-        turn = (share + 1) % shares.size();
+      if (demand.hasTimeForChange(System.nanoTime())) {
+        nextShareToAdapt = (share + 1) % shares.size();
       }
       ConsumeChannel channel = shares.get(share).channel();
-      if (channel != null && !channel.adapt(demand)) {
+      if (channel != null && !channel.adaptPrefetchAndAck(demand)) {
         return;
       }
     }
   }
 
-  boolean anyChannel(Predicate<ConsumeChannel> condition) {
-    return !allChannels(condition.negate());
+  boolean anyChannelMatches(Predicate<ConsumeChannel> condition) {
+    return !allChannelsMatch(condition.negate());
   }
 
   /** Which lanes are not consumed because of a failure, and the first reason; empty if none. */
-  Optional<String> failure() {
+  Optional<String> describeFailure() {
     Set<Integer> lanes = new TreeSet<>();
     String first = null;
     for (LaneShare share : shares) {
@@ -137,15 +138,15 @@ final class LaneShares {
     if (lanes.isEmpty()) {
       return Optional.empty();
     }
-    String which = lanes.size() > MOST_NAMED ? lanes.size() + " lanes" : "lanes " + lanes;
+    String which = lanes.size() > MAX_LISTED_LANES ? lanes.size() + " lanes" : "lanes " + lanes;
     return Optional.of("the queues of " + which + " cannot be consumed: " + first);
   }
 
   /** The lanes whose channel ended, each with the reason. */
-  Map<LaneShare, String> ended() {
+  Map<LaneShare, String> endReasonsByShare() {
     Map<LaneShare, String> ended = new LinkedHashMap<>();
     for (LaneShare share : shares) {
-      String why = share.ended();
+      String why = share.endReason();
       if (why != null) {
         ended.put(share, why);
       }
@@ -158,7 +159,7 @@ final class LaneShares {
    *
    * @param members the size of the group, or 0 if it was not counted again
    */
-  List<LaneShare> tooMany(int members) {
+  List<LaneShare> excessShares(int members) {
     if (members == 0) {
       return List.of();
     }
@@ -170,21 +171,21 @@ final class LaneShares {
     }
     // The lanes to keep are chosen at random, so that a member does not keep all busy lanes.
     Collections.shuffle(held);
-    if (shares.stream().anyMatch(LaneShare::isNew)) {
+    if (shares.stream().anyMatch(LaneShare::isNewlyTakenOver)) {
       held.sort(Comparator.comparing(share -> shares.get(share).claim()));
     }
-    shares.forEach(LaneShare::compared);
+    shares.forEach(LaneShare::markEstablished);
     // Members with other numbers of channels may each hold a part of one channel's lanes.
-    if (shares.size() < Math.min(RabbitSettings.MOST_CHANNELS, allLanes)
-        && shares.stream().mapToInt(LaneShare::heldLanes).sum()
-            <= (allLanes + members - 1) / members) {
+    if (shares.size() < Math.min(RabbitSettings.MAX_CHANNELS, laneCount)
+        && shares.stream().mapToInt(LaneShare::heldLaneCount).sum()
+            <= (laneCount + members - 1) / members) {
       return List.of();
     }
-    return ShareRule.excess(shares.size(), members, held).stream().map(shares::get).toList();
+    return ShareRule.excessLanes(shares.size(), members, held).stream().map(shares::get).toList();
   }
 
   /** The lanes whose channels are open and meet a condition. */
-  List<LaneShare> where(Predicate<ConsumeChannel> condition) {
+  List<LaneShare> sharesMatching(Predicate<ConsumeChannel> condition) {
     return shares.stream()
         .filter(
             share -> {
@@ -195,13 +196,13 @@ final class LaneShares {
   }
 
   /** Releases lanes in order; if the broker stops answering, does not wait for the others. */
-  static void leave(List<LaneShare> leaving) {
+  static void releaseAll(List<LaneShare> leaving) {
     boolean answers = true;
     for (LaneShare share : leaving) {
       if (answers) {
-        answers = share.leave();
+        answers = share.releaseLanes();
       } else {
-        share.drop("the broker does not answer");
+        share.dropChannel("the broker does not answer");
       }
     }
   }

@@ -25,30 +25,30 @@ final class LaneWindow {
    * A closed channel returns the messages of its consumers in the order of an Erlang map, which is
    * sorted up to 32 entries.
    */
-  private static final int MOST_CONSUMERS = 24;
+  private static final int MAX_CONSUMERS = 24;
 
-  private final boolean sorts;
+  private final boolean sortsRedeliveries;
   private final Deque<Consumer> consumers = new ArrayDeque<>();
-  private final Deque<RabbitDelivery> ready = new ArrayDeque<>();
-  private final List<RabbitDelivery> collected = new ArrayList<>();
+  private final Deque<RabbitDelivery> readyDeliveries = new ArrayDeque<>();
+  private final List<RabbitDelivery> collectedRedeliveries = new ArrayList<>();
 
   /** The number of unsettled messages for each count of earlier deliveries. */
   private final Map<Integer, Integer> unsettledByReturns = new HashMap<>();
 
   private long lastTag;
-  private int unsettled;
-  private int spilled;
-  private boolean dropped;
+  private int unsettledCount;
+  private int spilledCount;
+  private boolean hasDroppedContent;
 
   /** A consumer of the queue, which receives the delivery tags above {@code afterTag}. */
   private static final class Consumer {
     final String name;
     final int prefetch;
     final long afterTag;
-    int unsettled;
+    int unsettledCount;
 
     /** The number of messages that were accepted and not yet acknowledged. */
-    int accepted;
+    int pendingAcks;
 
     Consumer(String name, int prefetch, long afterTag) {
       this.name = name;
@@ -58,18 +58,18 @@ final class LaneWindow {
   }
 
   /**
-   * @param sorts whether redeliveries are sorted by their count
+   * @param sortsRedeliveries whether redeliveries are sorted by their count
    */
-  LaneWindow(boolean sorts) {
-    this.sorts = sorts;
+  LaneWindow(boolean sortsRedeliveries) {
+    this.sortsRedeliveries = sortsRedeliveries;
   }
 
   /** A consumer has started: the first one, or the next one while this window was full. */
-  void consumedBy(String name, int prefetch) {
+  void addConsumer(String name, int prefetch) {
     consumers.addLast(new Consumer(name, prefetch, lastTag));
   }
 
-  String consumer() {
+  String currentConsumerTag() {
     return consumers.getLast().name;
   }
 
@@ -80,35 +80,35 @@ final class LaneWindow {
   /** Whether the consumer has no credit left, which proves that no delivery is on its way. */
   boolean isFull() {
     Consumer present = consumers.getLast();
-    return present.unsettled + present.accepted >= present.prefetch;
+    return present.unsettledCount + present.pendingAcks >= present.prefetch;
   }
 
   /** Whether all messages were taken, and no more arrive until one of them is accepted. */
   boolean isExhausted() {
     Consumer present = consumers.getLast();
-    return present.unsettled >= present.prefetch && waiting() == 0;
+    return present.unsettledCount >= present.prefetch && waitingCount() == 0;
   }
 
   /** Whether accepted messages hold a quarter of the prefetch that the handlers leave. */
   boolean needsCredit() {
     Consumer present = consumers.getLast();
-    int taken = Math.max(0, present.unsettled - waiting());
-    return present.accepted > 0 && 4 * present.accepted >= present.prefetch - taken;
+    int taken = Math.max(0, present.unsettledCount - waitingCount());
+    return present.pendingAcks > 0 && 4 * present.pendingAcks >= present.prefetch - taken;
   }
 
-  boolean sorts() {
-    return sorts;
+  boolean sortsRedeliveries() {
+    return sortsRedeliveries;
   }
 
   /**
    * A dry run leaves some consumers unused, since the next member may need more to collect as much.
    */
-  boolean takesAnotherLookingConsumer() {
-    return consumers.size() < MOST_CONSUMERS - 3;
+  boolean canAddDryRunConsumer() {
+    return consumers.size() < MAX_CONSUMERS - 3;
   }
 
-  boolean takesAnotherConsumer() {
-    return consumers.size() < MOST_CONSUMERS;
+  boolean canAddConsumer() {
+    return consumers.size() < MAX_CONSUMERS;
   }
 
   /**
@@ -116,82 +116,85 @@ final class LaneWindow {
    * failing key stays, and the others are needed to grow past that key.
    */
   boolean hasSpareConsumers() {
-    return consumers.size() < MOST_CONSUMERS / 2;
+    return consumers.size() < MAX_CONSUMERS / 2;
   }
 
-  void arrived(RabbitDelivery delivery) {
-    lastTag = delivery.tag();
-    consumers.getLast().unsettled++;
-    unsettled++;
-    spilled += delivery.isSpilled() ? 1 : 0;
-    dropped |= delivery.isDropped();
-    if (delivery.returns() > 0) {
-      unsettledByReturns.merge(delivery.returns(), 1, Integer::sum);
+  void onArrived(RabbitDelivery delivery) {
+    lastTag = delivery.deliveryTag();
+    consumers.getLast().unsettledCount++;
+    unsettledCount++;
+    spilledCount += delivery.isSpilled() ? 1 : 0;
+    hasDroppedContent |= delivery.isDropped();
+    if (delivery.returnCount() > 0) {
+      unsettledByReturns.merge(delivery.returnCount(), 1, Integer::sum);
     }
-    if (sorts && delivery.returns() > 0) {
-      collected.add(delivery);
+    if (sortsRedeliveries && delivery.returnCount() > 0) {
+      collectedRedeliveries.add(delivery);
     } else {
       endCollecting(); // a queue delivers all returned messages first
-      ready.addLast(delivery);
+      readyDeliveries.addLast(delivery);
     }
   }
 
   /** How many redeliveries wait for the rest of them. */
-  int collected() {
-    return collected.size();
+  int collectedCount() {
+    return collectedRedeliveries.size();
   }
 
   void endCollecting() {
-    if (!collected.isEmpty()) {
-      collected.sort(Comparator.comparingInt(RabbitDelivery::returns).reversed());
-      ready.addAll(collected);
-      collected.clear();
+    if (!collectedRedeliveries.isEmpty()) {
+      collectedRedeliveries.sort(Comparator.comparingInt(RabbitDelivery::returnCount).reversed());
+      readyDeliveries.addAll(collectedRedeliveries);
+      collectedRedeliveries.clear();
     }
   }
 
   /** Removes the next message; null if none is ready. */
-  @Nullable RabbitDelivery take() {
-    RabbitDelivery next = isNextDropped() ? null : ready.pollFirst();
-    spilled -= next != null && next.isSpilled() ? 1 : 0;
+  @Nullable RabbitDelivery pollReady() {
+    RabbitDelivery next = isNextDropped() ? null : readyDeliveries.pollFirst();
+    spilledCount -= next != null && next.isSpilled() ? 1 : 0;
     return next;
   }
 
   /** Whether the content of a message was dropped. Neither it nor a later one can be taken. */
-  boolean hasDropped() {
-    return dropped;
+  boolean hasDroppedContent() {
+    return hasDroppedContent;
   }
 
   boolean isNextDropped() {
-    return dropped && !ready.isEmpty() && ready.getFirst().isDropped();
+    return hasDroppedContent
+        && !readyDeliveries.isEmpty()
+        && readyDeliveries.getFirst().isDropped();
   }
 
   /** Whether some of the messages that have not been taken are in files. */
   boolean hasSpilled() {
-    return spilled > 0;
+    return spilledCount > 0;
   }
 
   /** Frees the memory of the messages that have not been taken. They still count as unsettled. */
-  void discard() {
-    ready.clear();
-    collected.clear();
+  void discardWaiting() {
+    readyDeliveries.clear();
+    collectedRedeliveries.clear();
   }
 
   /** How many messages have not been taken. */
-  int waiting() {
-    return ready.size() + collected.size();
+  int waitingCount() {
+    return readyDeliveries.size() + collectedRedeliveries.size();
   }
 
-  void accepted(RabbitDelivery delivery) {
-    Consumer receiver = receiver(delivery.tag());
-    receiver.unsettled--;
-    receiver.accepted++;
-    unsettled--;
-    if (delivery.returns() > 0) {
-      unsettledByReturns.computeIfPresent(delivery.returns(), (returns, n) -> n > 1 ? n - 1 : null);
+  void onAccepted(RabbitDelivery delivery) {
+    Consumer receiver = consumerOfTag(delivery.deliveryTag());
+    receiver.unsettledCount--;
+    receiver.pendingAcks++;
+    unsettledCount--;
+    if (delivery.returnCount() > 0) {
+      unsettledByReturns.computeIfPresent(
+          delivery.returnCount(), (returns, n) -> n > 1 ? n - 1 : null);
     }
   }
 
-  private Consumer receiver(long tag) {
+  private Consumer consumerOfTag(long tag) {
     Consumer receiver = consumers.getLast();
     if (tag <= receiver.afterTag) {
       for (Consumer earlier : consumers) {
@@ -202,18 +205,18 @@ final class LaneWindow {
   }
 
   /** All accepted messages were acknowledged; returns whether that gave the consumer credit. */
-  boolean acknowledged() {
+  boolean onAcknowledged() {
     Consumer present = consumers.getLast();
-    boolean credited = present.accepted > 0;
-    present.accepted = 0;
+    boolean credited = present.pendingAcks > 0;
+    present.pendingAcks = 0;
     if (consumers.size() > 1) {
-      consumers.removeIf(earlier -> earlier != present && earlier.unsettled == 0);
+      consumers.removeIf(earlier -> earlier != present && earlier.unsettledCount == 0);
     }
     return credited;
   }
 
-  int unsettled() {
-    return unsettled;
+  int unsettledCount() {
+    return unsettledCount;
   }
 
   boolean holdsRedeliveries() {
@@ -221,13 +224,13 @@ final class LaneWindow {
   }
 
   int unsettledOfEarlierConsumers() {
-    return unsettled - consumers.getLast().unsettled;
+    return unsettledCount - consumers.getLast().unsettledCount;
   }
 
   /** The number of unsettled messages for each count of earlier deliveries, including 0. */
   Map<Integer, Integer> unsettledByReturns() {
     Map<Integer, Integer> all = new HashMap<>(unsettledByReturns);
-    int fresh = unsettled - all.values().stream().mapToInt(Integer::intValue).sum();
+    int fresh = unsettledCount - all.values().stream().mapToInt(Integer::intValue).sum();
     if (fresh > 0) {
       all.put(0, fresh);
     }

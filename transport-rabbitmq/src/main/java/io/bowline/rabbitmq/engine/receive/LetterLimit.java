@@ -24,39 +24,39 @@ final class LetterLimit {
   private static final int MAX_LETTERS = 250_000;
 
   /** AMQP's largest prefetch. */
-  private static final int MAX_STEP = 65_535;
+  private static final int MAX_PREFETCH_STEP = 65_535;
 
   private final SpillFiles files;
-  private final int[] letters;
-  private final long[] bytes;
+  private final int[] lettersByLane;
+  private final long[] bytesByLane;
   private final OncePerMinute warnings = new OncePerMinute();
-  private volatile boolean looks;
+  private volatile boolean dryRun;
 
   LetterLimit(int lanes, SpillFiles files) {
     this.files = files;
-    this.letters = new int[lanes];
-    this.bytes = new long[lanes];
+    this.lettersByLane = new int[lanes];
+    this.bytesByLane = new long[lanes];
   }
 
-  void beginLook() {
-    looks = true;
+  void beginDryRun() {
+    dryRun = true;
   }
 
   /**
    * Whether this is a dry run that may use temporary files. Without them, it has only the usual
    * prefetch.
    */
-  boolean looks() {
-    return looks && files.mostBytes() > 0;
+  boolean isDryRunWithFiles() {
+    return dryRun && files.maxBytes() > 0;
   }
 
   boolean collectsAll() {
-    return looks || files.hasRoom();
+    return dryRun || files.hasRoom();
   }
 
   /** Whether this member settles letters, so that dropped ones must be fetched again. */
-  boolean settles() {
-    return !looks;
+  boolean settlesLetters() {
+    return !dryRun;
   }
 
   void warnOfOrder(int collected, String queue) {
@@ -71,15 +71,15 @@ final class LetterLimit {
     }
   }
 
-  synchronized void arrived(int lane, int size) {
-    letters[lane]++;
-    bytes[lane] += size;
+  synchronized void onArrived(int lane, int size) {
+    lettersByLane[lane]++;
+    bytesByLane[lane] += size;
   }
 
   /** The channel of a lane has ended, and has returned its letters. */
-  synchronized void ended(int lane) {
-    letters[lane] = 0;
-    bytes[lane] = 0;
+  synchronized void onChannelEnded(int lane) {
+    lettersByLane[lane] = 0;
+    bytesByLane[lane] = 0;
   }
 
   /**
@@ -88,20 +88,23 @@ final class LetterLimit {
    *
    * @param spills whether letters beyond the memory wait in files
    */
-  synchronized int step(int lane, boolean spills) {
-    long fitting = PrefetchLimit.MOST_BYTES / 2 / letters.length / averageSize(lane);
-    long step = Math.max(Math.min(3L * letters[lane], fitting), spills ? letters[lane] / 2 : 0);
-    return (int) Math.max(1, Math.min(MAX_STEP, step));
+  synchronized int nextPrefetchStep(int lane, boolean spills) {
+    long fitting = PrefetchLimit.MAX_BYTES / 2 / lettersByLane.length / averageLetterBytes(lane);
+    long step =
+        Math.max(Math.min(3L * lettersByLane[lane], fitting), spills ? lettersByLane[lane] / 2 : 0);
+    return (int) Math.max(1, Math.min(MAX_PREFETCH_STEP, step));
   }
 
   /** How many more letters of a lane a dry run may request; not positive at its limit. */
-  synchronized int left(int lane) {
-    long freeBytes = files.mostBytes() / 3 - Arrays.stream(bytes).sum();
+  synchronized int remainingForDryRun(int lane) {
+    long freeBytes = files.maxBytes() / 3 - Arrays.stream(bytesByLane).sum();
     return (int)
-        Math.min(MAX_LETTERS - Arrays.stream(letters).sum(), freeBytes / averageSize(lane));
+        Math.min(
+            MAX_LETTERS - Arrays.stream(lettersByLane).sum(), freeBytes / averageLetterBytes(lane));
   }
 
-  private long averageSize(int lane) {
-    return Math.max(PrefetchLimit.SMALLEST, bytes[lane] / Math.max(1, letters[lane]));
+  private long averageLetterBytes(int lane) {
+    return Math.max(
+        PrefetchLimit.MIN_MESSAGE_BYTES, bytesByLane[lane] / Math.max(1, lettersByLane[lane]));
   }
 }

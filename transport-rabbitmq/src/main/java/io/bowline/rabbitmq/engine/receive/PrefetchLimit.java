@@ -15,62 +15,63 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrefetchLimit {
   /** The most memory that any member has for prefetched messages. */
-  static final long MOST_BYTES = ReadAheadMemory.MOST_BYTES;
+  static final long MAX_BYTES = ReadAheadMemory.MAX_BYTES;
 
   /** What a smaller message counts as, since its objects take about that much memory. */
-  static final int SMALLEST = 1 << 10;
+  static final int MIN_MESSAGE_BYTES = 1 << 10;
 
   /**
    * The first prefetch of all lanes together: a message for each handler of a consumer with default
    * settings.
    */
-  private static final int FIRST = 16;
+  private static final int INITIAL_TOTAL_PREFETCH = 16;
 
   /** The usual prefetch of all lanes together, which applies before any size is known. */
-  private static final int USUAL_TOTAL = 20_000;
+  private static final int USUAL_TOTAL_PREFETCH = 20_000;
 
-  private final int usual;
-  private final int most;
+  private final int usualPrefetch;
+  private final int maxPrefetch;
   private final MemoryBudget.Share memory;
   private final List<Lane> lanes;
   private final SpillFiles files;
-  private @Nullable LetterLimit letters;
-  private volatile long mostBytes;
-  private volatile long waiting;
+  private @Nullable LetterLimit letterLimit;
+  private volatile long memoryLimitBytes;
+  private volatile long totalWaitingBytes;
 
   /**
-   * @param usual the most messages of a lane whose handlers have enough work
-   * @param most the most messages of a lane that needs more to find other keys
+   * @param usualPrefetch the most messages of a lane whose handlers have enough work
+   * @param maxPrefetch the most messages of a lane that needs more to find other keys
    */
-  PrefetchLimit(int usual, int most, int lanes, MemoryBudget.Share memory, SpillFiles files) {
+  PrefetchLimit(
+      int usualPrefetch, int maxPrefetch, int lanes, MemoryBudget.Share memory, SpillFiles files) {
     this.files = files;
-    this.usual = Math.min(usual, Math.max(1, USUAL_TOTAL / lanes));
-    this.most = most;
+    this.usualPrefetch = Math.min(usualPrefetch, Math.max(1, USUAL_TOTAL_PREFETCH / lanes));
+    this.maxPrefetch = maxPrefetch;
     this.memory = memory;
-    this.mostBytes = memory.bytes();
+    this.memoryLimitBytes = memory.currentLimitBytes();
     this.lanes = IntStream.range(0, lanes).mapToObj(Lane::new).toList();
   }
 
   /** Follows the subscription's share of the memory. */
-  void resize() {
-    mostBytes = memory.bytes();
+  void refreshMemoryLimit() {
+    memoryLimitBytes = memory.currentLimitBytes();
   }
 
   /** The bytes of the messages that wait in memory for a poll. */
   long waitingBytes() {
-    return waiting;
+    return totalWaitingBytes;
   }
 
-  private long share() {
-    return mostBytes / lanes.size();
+  private long bytesPerLane() {
+    return memoryLimitBytes / lanes.size();
   }
 
   /** Whether the waiting messages take more than the other members leave free, or the maximum. */
   private boolean isOverfull() {
-    return waiting > Math.min(2 * mostBytes, memory.most());
+    return totalWaitingBytes > Math.min(2 * memoryLimitBytes, memory.maxBytes());
   }
 
-  SpillFiles files() {
+  SpillFiles spillFiles() {
     return files;
   }
 
@@ -79,18 +80,18 @@ final class PrefetchLimit {
   }
 
   /** Applies further limits, to queues of dead letters. Call it before any lane is consumed. */
-  void widen(LetterLimit wider) {
-    letters = wider;
+  void useLetterLimit(LetterLimit wider) {
+    letterLimit = wider;
   }
 
   /** How to stop the lane that is furthest above its share; null if none can be. */
-  private @Nullable Runnable furthestAbove() {
+  private @Nullable Runnable stopActionOfFullestLane() {
     Runnable stop = null;
-    long bytes = share();
+    long bytes = bytesPerLane();
     for (Lane lane : lanes) {
-      if (lane.stop != null && lane.waiting > bytes) {
-        stop = lane.stop;
-        bytes = lane.waiting;
+      if (lane.stopAction != null && lane.waitingBytes > bytes) {
+        stop = lane.stopAction;
+        bytes = lane.waitingBytes;
       }
     }
     return stop;
@@ -98,9 +99,9 @@ final class PrefetchLimit {
 
   /** The share of one lane. It keeps the observed sizes when the lane gets another channel. */
   final class Lane {
-    private volatile long largest = SMALLEST;
-    private volatile long waiting;
-    private @Nullable Runnable stop;
+    private volatile long largestRecentBytes = MIN_MESSAGE_BYTES;
+    private volatile long waitingBytes;
+    private @Nullable Runnable stopAction;
     private final int number;
 
     private Lane(int number) {
@@ -108,44 +109,49 @@ final class PrefetchLimit {
     }
 
     /** Whether this member reads all dead letters in a dry run, with temporary files. */
-    boolean looks() {
-      return letters != null && letters.looks();
+    boolean isDryRunWithFiles() {
+      return letterLimit != null && letterLimit.isDryRunWithFiles();
     }
 
     /** How many more dead letters a dry run may request; not positive at its limit. */
-    int lookingStep(boolean spills) {
-      return letters == null ? 0 : Math.min(letters.step(number, spills), letters.left(number));
+    int dryRunStep(boolean spills) {
+      return letterLimit == null
+          ? 0
+          : Math.min(
+              letterLimit.nextPrefetchStep(number, spills), letterLimit.remainingForDryRun(number));
     }
 
     /**
-     * How many more returned letters to request; 0 if {@link #mostCollected} applies.
+     * How many more returned letters to request; 0 if {@link #maxCollected} applies.
      *
      * @param returns whether this member must return them, which keeps the order only of all
      */
     int collectingStep(boolean returns) {
-      return letters != null && (returns || letters.collectsAll()) ? letters.step(number, true) : 0;
+      return letterLimit != null && (returns || letterLimit.collectsAll())
+          ? letterLimit.nextPrefetchStep(number, true)
+          : 0;
     }
 
     /**
      * Whether the lane holds dead letters, whose content is dropped instead of stopping the lane.
      */
-    boolean hasLetters() {
-      return letters != null;
+    boolean holdsDeadLetters() {
+      return letterLimit != null;
     }
 
     boolean settlesLetters() {
-      return letters != null && letters.settles();
+      return letterLimit != null && letterLimit.settlesLetters();
     }
 
     /** Whether another message of this size is within the limit of all lanes together. */
-    boolean fitsInAll(int bytes) {
-      return PrefetchLimit.this.waiting + bytes <= mostBytes;
+    boolean fitsTotalLimit(int bytes) {
+      return PrefetchLimit.this.totalWaitingBytes + bytes <= memoryLimitBytes;
     }
 
     /** No more redeliveries can be collected, although the queue has further messages. */
-    void collectedOnly(int count, String queue) {
-      if (letters != null) {
-        letters.warnOfOrder(count, queue);
+    void onCollectionIncomplete(int count, String queue) {
+      if (letterLimit != null) {
+        letterLimit.warnOfOrder(count, queue);
       }
     }
 
@@ -153,22 +159,22 @@ final class PrefetchLimit {
      * The most unsettled messages. They include those that wait in the consumer for a retry, so
      * what other members hold lowers this only if files cannot take an excess.
      */
-    int most() {
-      return countFitting(files.hasRoom() ? memory.most() / lanes.size() : share());
+    int maxUnsettled() {
+      return countFitting(files.hasRoom() ? memory.maxBytes() / lanes.size() : bytesPerLane());
     }
 
     private int countFitting(long bytes) {
-      return (int) Math.max(1, Math.min(most, bytes / largest));
+      return (int) Math.max(1, Math.min(maxPrefetch, bytes / largestRecentBytes));
     }
 
     /** The most unsettled messages of this size that any member has, whatever its heap. */
-    private int mostOf(long bytes) {
-      return (int) Math.max(1, Math.min(most, MOST_BYTES / lanes.size() / bytes));
+    private int maxUnsettledOfSize(long bytes) {
+      return (int) Math.max(1, Math.min(maxPrefetch, MAX_BYTES / lanes.size() / bytes));
     }
 
     /** The largest prefetch while the handlers have enough work. */
-    int usual() {
-      return Math.min(usual, countFitting(share()));
+    int usualPrefetch() {
+      return Math.min(usualPrefetch, countFitting(bytesPerLane()));
     }
 
     /**
@@ -176,51 +182,56 @@ final class PrefetchLimit {
      *
      * @param sorts whether it must collect all that another member returns, whatever the sizes
      */
-    int fixed(boolean sorts) {
+    int fixedPrefetch(boolean sorts) {
       if (!files.hasRoom()) {
-        return usual();
+        return usualPrefetch();
       }
       // A fixed prefetch ignores how much memory the other members hold at this moment, since
       // it lasts longer.
-      long fitting = sorts ? mostOf(SMALLEST) : memory.most() / lanes.size() / largest;
-      return (int) Math.max(1, Math.min(usual, Math.min(most, fitting)));
+      long fitting =
+          sorts
+              ? maxUnsettledOfSize(MIN_MESSAGE_BYTES)
+              : memory.maxBytes() / lanes.size() / largestRecentBytes;
+      return (int) Math.max(1, Math.min(usualPrefetch, Math.min(maxPrefetch, fitting)));
     }
 
     /** The first prefetch of a lane that can change it. */
-    int first() {
-      return Math.min(usual(), Math.max(2, FIRST / lanes.size()));
+    int initialPrefetch() {
+      return Math.min(usualPrefetch(), Math.max(2, INITIAL_TOTAL_PREFETCH / lanes.size()));
     }
 
     /**
      * The most redeliveries to collect, since only all of them together can be sorted. A member
      * that changes its prefetch holds up to twice the limit, and may return that many.
      */
-    int mostCollected() {
+    int maxCollected() {
       if (files.hasRoom()) {
-        return 2 * mostOf(SMALLEST);
+        return 2 * maxUnsettledOfSize(MIN_MESSAGE_BYTES);
       }
-      return PrefetchLimit.this.waiting < MOST_BYTES / 2 ? 2 * mostOf(largest) : mostOf(largest);
+      return PrefetchLimit.this.totalWaitingBytes < MAX_BYTES / 2
+          ? 2 * maxUnsettledOfSize(largestRecentBytes)
+          : maxUnsettledOfSize(largestRecentBytes);
     }
 
     /** Whether another message of this size is within the share, or the only one. */
-    boolean fits(int bytes) {
-      long held = waiting;
-      return held == 0 || held + bytes <= share();
+    boolean fitsLaneShare(int bytes) {
+      long held = waitingBytes;
+      return held == 0 || held + bytes <= bytesPerLane();
     }
 
     /** Records the size of a message. Called by one thread at a time. */
-    void observed(int bytes) {
-      if (letters != null) {
-        letters.arrived(number, bytes);
+    void recordSize(int bytes) {
+      if (letterLimit != null) {
+        letterLimit.onArrived(number, bytes);
       }
-      long before = largest;
-      largest = Math.max(Math.max(SMALLEST, bytes), before - before / 64);
+      long before = largestRecentBytes;
+      largestRecentBytes = Math.max(Math.max(MIN_MESSAGE_BYTES, bytes), before - before / 64);
     }
 
     /** Registers the action that stops this lane, which holds more than its share of the memory. */
-    void stoppedBy(Runnable action) {
+    void setStopAction(Runnable action) {
       synchronized (PrefetchLimit.this) {
-        stop = action;
+        stopAction = action;
       }
     }
 
@@ -230,36 +241,36 @@ final class PrefetchLimit {
      * @return what the caller must run to stop a lane, this or another, whose messages are larger
      *     than expected; null while all waiting ones are within the limit
      */
-    @Nullable Runnable arrived(int bytes) {
+    @Nullable Runnable onArrived(int bytes) {
       synchronized (PrefetchLimit.this) {
-        add(bytes);
-        observed(bytes);
-        return isOverfull() ? furthestAbove() : null;
+        addWaitingBytes(bytes);
+        recordSize(bytes);
+        return isOverfull() ? stopActionOfFullestLane() : null;
       }
     }
 
     /** Subtracts polled messages from the bytes that wait in memory. */
-    void taken(long bytes) {
+    void onPolled(long bytes) {
       synchronized (PrefetchLimit.this) {
-        add(-bytes);
+        addWaitingBytes(-bytes);
       }
     }
 
     /** Forgets the waiting messages of a lane whose channel has ended. */
-    void ended() {
-      if (letters != null) {
-        letters.ended(number);
+    void onChannelEnded() {
+      if (letterLimit != null) {
+        letterLimit.onChannelEnded(number);
       }
       synchronized (PrefetchLimit.this) {
-        add(-waiting);
-        stop = null;
+        addWaitingBytes(-waitingBytes);
+        stopAction = null;
       }
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // written with the lock held
-    private void add(long bytes) {
-      waiting += bytes;
-      PrefetchLimit.this.waiting += bytes;
+    private void addWaitingBytes(long bytes) {
+      waitingBytes += bytes;
+      PrefetchLimit.this.totalWaitingBytes += bytes;
     }
   }
 }

@@ -28,26 +28,26 @@ import org.slf4j.LoggerFactory;
  */
 final class QueueProbe {
   private static final Logger log = LoggerFactory.getLogger(QueueProbe.class);
-  private static final Duration PAUSE = Duration.ofSeconds(2);
+  private static final Duration PROBE_INTERVAL = Duration.ofSeconds(2);
 
-  private final SupervisedConnection consuming;
+  private final SupervisedConnection consumingConnection;
   private final List<String> queues;
-  private final Runnable whenPassed;
+  private final Runnable onPassed;
   private @Nullable Trial trial;
 
   /**
-   * Assumes that the queues work until {@link #failed} is called.
+   * Assumes that the queues work until {@link #startIfConnectionEnded} is called.
    *
-   * @param whenPassed called by any thread
+   * @param onPassed called by any thread
    */
-  QueueProbe(SupervisedConnection consuming, List<String> queues, Runnable whenPassed) {
-    this.consuming = consuming;
+  QueueProbe(SupervisedConnection consumingConnection, List<String> queues, Runnable onPassed) {
+    this.consumingConnection = consumingConnection;
     this.queues = List.copyOf(queues);
-    this.whenPassed = whenPassed;
+    this.onPassed = onPassed;
   }
 
   /** Whether the queues may be consumed now. */
-  boolean isOver() {
+  boolean canConsume() {
     if (trial != null && trial.passed) {
       trial = null;
     }
@@ -59,7 +59,7 @@ final class QueueProbe {
    *
    * @return whether it did
    */
-  boolean failed(Exception seen) {
+  boolean startIfConnectionEnded(Exception seen) {
     if (!endsConnection(seen)) {
       return false;
     }
@@ -70,7 +70,7 @@ final class QueueProbe {
               + " quorum_status)",
           queues,
           RabbitVerdicts.describe(seen),
-          PAUSE.toSeconds());
+          PROBE_INTERVAL.toSeconds());
       trial = new Trial();
       Threads.runInBackground("bowline-rabbitmq-trial", trial);
     }
@@ -79,7 +79,7 @@ final class QueueProbe {
 
   /** If no answer arrives in time, the broker's error comes later and closes the connection. */
   private static boolean endsConnection(Exception seen) {
-    return RabbitVerdicts.code(seen).orElse(0) == AMQP.INTERNAL_ERROR
+    return RabbitVerdicts.replyCode(seen).orElse(0) == AMQP.INTERNAL_ERROR
         || seen instanceof ChannelContinuationTimeoutException;
   }
 
@@ -97,10 +97,10 @@ final class QueueProbe {
     @Override
     public void run() {
       try {
-        while (!closed.await(PAUSE.toMillis(), TimeUnit.MILLISECONDS)) {
-          if (works()) {
+        while (!closed.await(PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+          if (tryConsumeQueues()) {
             passed = true;
-            whenPassed.run();
+            onPassed.run();
             return;
           }
         }
@@ -109,9 +109,9 @@ final class QueueProbe {
       }
     }
 
-    private boolean works() {
+    private boolean tryConsumeQueues() {
       try {
-        OpenConnection own = consuming.another("trying queues");
+        OpenConnection own = consumingConnection.openExtraConnection("trying queues");
         try {
           Channel channel = Channels.open(own.connection());
           channel.basicQos(1);
@@ -120,7 +120,7 @@ final class QueueProbe {
           }
           return true;
         } finally {
-          consuming.letGo(own);
+          consumingConnection.closeExtraConnection(own);
         }
       } catch (IOException | ShutdownSignalException | TransportException e) {
         log.debug("Queues {} cannot be consumed yet", queues, e);

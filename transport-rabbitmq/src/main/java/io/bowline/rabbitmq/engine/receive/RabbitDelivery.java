@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * settled is known to the polling thread only.
  */
 final class RabbitDelivery implements Delivery {
-  private static final byte[] SPILLED = new byte[0];
-  private static final byte[] DROPPED = new byte[0];
+  private static final byte[] SPILLED_BODY = new byte[0];
+  private static final byte[] DROPPED_BODY = new byte[0];
 
-  private final String channel;
-  private final long tag;
+  private final String channelName;
+  private final long deliveryTag;
   private final Content content;
-  private final int returns;
-  private final int size;
+  private final int returnCount;
+  private final int sizeBytes;
   private boolean settled;
   private boolean rejected;
 
@@ -43,7 +43,7 @@ final class RabbitDelivery implements Delivery {
       Supplier<RawMessage> raw) {
 
     /** Key and headers count twice: they are kept as text, and as they arrived. */
-    private int size() {
+    private int estimateBytes() {
       long text = key == null ? 0 : key.length();
       for (Map.Entry<String, String> header : headers.entrySet()) {
         text += header.getKey().length() + header.getValue().length();
@@ -53,46 +53,46 @@ final class RabbitDelivery implements Delivery {
   }
 
   /**
-   * @param returns how often the message was returned to its queue, as far as the broker counts
+   * @param returnCount how often the message was returned to its queue, as far as the broker counts
    */
-  RabbitDelivery(String channel, long tag, Content content, int returns) {
+  RabbitDelivery(String channelName, long deliveryTag, Content content, int returnCount) {
 
-    this.returns = returns;
-    this.channel = channel;
-    this.tag = tag;
+    this.returnCount = returnCount;
+    this.channelName = channelName;
+    this.deliveryTag = deliveryTag;
     this.content = content;
-    this.size = content.size();
+    this.sizeBytes = content.estimateBytes();
   }
 
   /** A delivery without content, which takes the place of this one while it is in a file. */
-  RabbitDelivery spilled() {
-    return placeholder(SPILLED);
+  RabbitDelivery toSpilledPlaceholder() {
+    return toPlaceholder(SPILLED_BODY);
   }
 
   /** A delivery without content, which only keeps the place of this one until it is returned. */
-  RabbitDelivery dropped() {
-    return placeholder(DROPPED);
+  RabbitDelivery toDroppedPlaceholder() {
+    return toPlaceholder(DROPPED_BODY);
   }
 
-  private RabbitDelivery placeholder(byte[] kind) {
+  private RabbitDelivery toPlaceholder(byte[] kind) {
     Supplier<RawMessage> none = () -> RawMessage.ofText(null, Map.of());
     return new RabbitDelivery(
-        channel,
-        tag,
+        channelName,
+        deliveryTag,
         new Content(content.topic, content.lane, null, Map.of(), kind, null, null, none),
-        returns);
+        returnCount);
   }
 
   boolean isSpilled() {
-    return content.body == SPILLED;
+    return content.body == SPILLED_BODY;
   }
 
   boolean isDropped() {
-    return content.body == DROPPED;
+    return content.body == DROPPED_BODY;
   }
 
   /** Marks the delivery as settled; returns false if it was settled before. */
-  boolean settle() {
+  boolean trySettle() {
     boolean first = !settled;
     settled = true;
     return first;
@@ -113,16 +113,16 @@ final class RabbitDelivery implements Delivery {
     return settled;
   }
 
-  boolean cameBy(String name) {
-    return channel.equals(name);
+  boolean isFromChannel(String name) {
+    return channelName.equals(name);
   }
 
-  long tag() {
-    return tag;
+  long deliveryTag() {
+    return deliveryTag;
   }
 
-  int returns() {
-    return returns;
+  int returnCount() {
+    return returnCount;
   }
 
   @Override
@@ -152,7 +152,7 @@ final class RabbitDelivery implements Delivery {
 
   @Override
   public int size() {
-    return size;
+    return sizeBytes;
   }
 
   @Override
@@ -174,13 +174,13 @@ final class RabbitDelivery implements Delivery {
 
   @Override
   public int attempt() {
-    return returns + 1;
+    return returnCount + 1;
   }
 
   /** The position includes the name of the channel, because tags start at 1 on each one. */
   @Override
   public String position() {
-    return channel + "-" + tag;
+    return channelName + "-" + deliveryTag;
   }
 
   @Override

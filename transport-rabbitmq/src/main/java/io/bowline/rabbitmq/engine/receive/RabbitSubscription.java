@@ -47,45 +47,45 @@ public final class RabbitSubscription
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
   /** The interval of checks while a lane waits for deliveries that are on their way. */
-  private static final Duration SHORT_INTERVAL = Duration.ofMillis(5);
+  private static final Duration SHORT_CHECK_INTERVAL = Duration.ofMillis(5);
 
-  private static final long WIDEN_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long PREFETCH_REVIEW_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Reservation reservation;
-  private final SupervisedConnection consuming;
+  private final SupervisedConnection consumingConnection;
   private final GroupQueues.Membership membership;
   private final ConsumeTarget target;
   private final LaneListener listener;
   private final Signal signal = new Signal();
   private final MemoryBudget.Share memory;
-  private final PrefetchLimit limit;
+  private final PrefetchLimit prefetchLimit;
   private final LaneShares shares;
-  private final LetterLimit letters;
+  private final LetterLimit letterLimit;
   private final GroupMembers members;
   private final OncePerMinute warnings = new OncePerMinute();
-  private final long clockStart = System.nanoTime();
+  private final long startNanos = System.nanoTime();
   private final DeliveryLimits deliveryLimits;
   private final DeletedQueues deletedQueues;
   private final boolean exclusive;
   private final boolean filtered;
-  private boolean idle;
+  private boolean handlersIdle;
 
   /**
    * The lanes whose unsettled messages leave handlers without work. While this is null, no demand
    * was reported, and a poll that finds nothing asks for more.
    */
-  private @Nullable Set<Integer> starved;
+  private @Nullable Set<Integer> starvedLanes;
 
   /** Matches the lanes that are being revoked; outside a revocation, all lanes. */
-  private IntPredicate leaving = lane -> true;
+  private IntPredicate isLaneLeaving = lane -> true;
 
-  private long widenedAt;
+  private long lastPrefetchReviewNanos;
 
   /** The lane that is asked first: the one after the last that delivered. */
-  private int turn;
+  private int nextLaneToPoll;
 
-  private Duration lateness = USUAL_LATENESS;
-  private DryRunCheck dryRun = DryRunCheck.PASSED;
+  private Duration maxLateness = USUAL_LATENESS;
+  private DryRunCheck dryRunCheck = DryRunCheck.PASSED;
   private boolean closed;
 
   public RabbitSubscription(
@@ -97,26 +97,27 @@ public final class RabbitSubscription
       MemoryBudget.Share readAhead,
       LaneListener listener) {
     this.reservation = reservation;
-    this.consuming = reservation.connection();
+    this.consumingConnection = reservation.connection();
     this.membership = membership;
     this.target = target;
     this.filtered = filtered;
     this.listener = listener;
-    this.exclusive = target.exclusive();
-    this.deliveryLimits = new DeliveryLimits(target, membership.facts(), listener);
+    this.exclusive = target.isExclusive();
+    this.deliveryLimits = new DeliveryLimits(target, membership.queueFacts(), listener);
     this.deletedQueues = new DeletedQueues(target, membership.earlierDeletion(), listener);
     this.memory =
-        target.isOfReplay() ? new MemoryBudget().fixed(PrefetchLimit.MOST_BYTES) : readAhead;
-    this.limit =
+        target.isReplayGroup() ? new MemoryBudget().fixedShare(PrefetchLimit.MAX_BYTES) : readAhead;
+    this.prefetchLimit =
         new PrefetchLimit(
-            target.usualPrefetch(), target.mostPrefetch(), target.lanes(), memory, files);
-    this.letters = new LetterLimit(target.lanes(), files);
-    if (target.isOfReplay()) {
-      limit.widen(letters);
+            target.usualPrefetch(), target.maxPrefetch(), target.lanes(), memory, files);
+    this.letterLimit = new LetterLimit(target.lanes(), files);
+    if (target.isReplayGroup()) {
+      prefetchLimit.useLetterLimit(letterLimit);
     }
-    this.shares = new LaneShares(target, consuming, signal, limit, deliveryLimits);
-    shares.spread(reservation.forLanes());
-    this.members = new GroupMembers(target.members(), consuming, signal);
+    this.shares =
+        new LaneShares(target, consumingConnection, signal, prefetchLimit, deliveryLimits);
+    shares.spreadOverChannels(reservation.laneChannels());
+    this.members = new GroupMembers(target.membersQueue(), consumingConnection, signal);
   }
 
   /**
@@ -124,46 +125,48 @@ public final class RabbitSubscription
    * first poll: {@link #beginDryRun} may follow, and a prefetched message counts as delivered.
    */
   public void open(Connection connection) {
-    lateness = USUAL_LATENESS.plusSeconds(2L * connection.getHeartbeat());
-    dryRun = DryRunCheck.of(target, ConsumeChannel.server(connection), membership.facts());
-    if (!dryRun.refuses()) {
-      consumeFirst(connection);
+    maxLateness = USUAL_LATENESS.plusSeconds(2L * connection.getHeartbeat());
+    dryRunCheck =
+        DryRunCheck.of(target, ConsumeChannel.serverVersion(connection), membership.queueFacts());
+    if (!dryRunCheck.isRefused()) {
+      startConsuming(connection);
     }
-    memory.count(limit::waitingBytes);
+    memory.trackUsage(prefetchLimit::waitingBytes);
   }
 
-  private void consumeFirst(Connection connection) {
+  private void startConsuming(Connection connection) {
     try {
-      openAll(connection);
+      joinAndOpenChannels(connection);
       log.debug("Consuming {} for {}", target.topic(), target.group());
     } catch (IOException | ShutdownSignalException e) {
-      shares.all().forEach(share -> share.drop("never opened"));
+      shares.all().forEach(share -> share.dropChannel("never opened"));
       members.leave();
-      throw RabbitVerdicts.asking("consume the queues of group " + target.group(), e);
+      throw RabbitVerdicts.requestFailure("consume the queues of group " + target.group(), e);
     }
   }
 
   @Override
   public void beginDryRun() {
-    dryRun.enforce();
-    letters.beginLook();
+    dryRunCheck.enforce();
+    letterLimit.beginDryRun();
   }
 
   /** The last member stays: none would take over, and a policy may delete unused queues. */
   @Override
   public boolean mayStayAway() {
-    Connection connection = consuming.awaitOpen(Duration.ZERO).orElse(null);
+    Connection connection = consumingConnection.awaitOpen(Duration.ZERO).orElse(null);
     return connection != null
         && target.queues().stream().allMatch(QueueKind::outlastsConsumers)
-        && GroupMembers.areSeveral(connection, exclusive ? target.members() : target.queue(0));
+        && GroupMembers.hasSeveralConsumers(
+            connection, exclusive ? target.membersQueue() : target.queue(0));
   }
 
-  private void openAll(Connection connection) throws IOException {
+  private void joinAndOpenChannels(Connection connection) throws IOException {
     if (exclusive) {
       members.join(connection);
     }
-    if (members.failure() == null) {
-      shares.open(connection);
+    if (members.joinFailure() == null) {
+      shares.openChannels(connection);
     }
   }
 
@@ -177,32 +180,36 @@ public final class RabbitSubscription
     return poll(max, room, timeout, max == 0);
   }
 
-  private List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout, boolean settles) {
+  private List<Delivery> poll(
+      int max, IntUnaryOperator room, Duration timeout, boolean mustFlushAcks) {
     if (closed) {
       throw new IllegalStateException(
           "The subscription of " + target.group() + " to " + target.topic() + " is closed");
     }
-    long end = now() + Math.max(0, timeout.toNanos());
-    limit.resize();
+    long end = elapsedNanos() + Math.max(0, timeout.toNanos());
+    prefetchLimit.refreshMemoryLimit();
     releaseExcessLanes();
-    deliveryLimits.report();
-    deletedQueues.reportEarlier();
+    deliveryLimits.reportIfLimitsKnown();
+    deletedQueues.reportEarlierDeletion();
     List<Delivery> polled = new ArrayList<>();
-    Set<Integer> reported = starved;
-    starved = reported == null ? null : Set.of();
+    Set<Integer> reported = starvedLanes;
+    starvedLanes = reported == null ? null : Set.of();
     IntPredicate wanted = reported == null ? lane -> max > 0 : reported::contains;
     long heard;
     boolean filling;
     do {
-      heard = signal.rings();
-      reopen();
-      shares.adapt(new PollDemand(idle, wanted, room, settles, System.nanoTime()));
-      collect(max, room, polled);
+      heard = signal.signalCount();
+      reopenChannels();
+      shares.adaptPrefetch(
+          new PollDemand(handlersIdle, wanted, room, mustFlushAcks, System.nanoTime()));
+      takeFromLanes(max, room, polled);
       // An empty poll promises that no acknowledgement waits.
-      filling = polled.isEmpty() && shares.anyChannel(ConsumeChannel::isFilling);
+      filling =
+          polled.isEmpty() && shares.anyChannelMatches(ConsumeChannel::isAwaitingPrefetchChange);
     } while (polled.isEmpty()
-        && (filling || now() < end)
-        && signal.await(heard, filling ? SHORT_INTERVAL.toNanos() : untilNext(end)));
+        && (filling || elapsedNanos() < end)
+        && signal.awaitSignalAfter(
+            heard, filling ? SHORT_CHECK_INTERVAL.toNanos() : nanosUntilNextCheck(end)));
     return polled;
   }
 
@@ -210,9 +217,11 @@ public final class RabbitSubscription
    * A waiting poll checks at intervals, since neither a reopened connection nor the end of
    * redeliveries sends a signal.
    */
-  private long untilNext(long end) {
-    boolean acksWait = shares.anyChannel(ConsumeChannel::hasAccepted);
-    return Math.min(end - now(), (acksWait ? SHORT_INTERVAL : CHECK_INTERVAL).toNanos());
+  private long nanosUntilNextCheck(long deadlineNanos) {
+    boolean acksWait = shares.anyChannelMatches(ConsumeChannel::hasPendingAcks);
+    return Math.min(
+        deadlineNanos - elapsedNanos(),
+        (acksWait ? SHORT_CHECK_INTERVAL : CHECK_INTERVAL).toNanos());
   }
 
   @Override
@@ -222,22 +231,22 @@ public final class RabbitSubscription
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    ConsumeChannel channel = shares.of(lane).channel();
-    return channel == null ? Optional.empty() : channel.limitReached(lane);
+    ConsumeChannel channel = shares.shareOf(lane).channel();
+    return channel == null ? Optional.empty() : channel.describeReachedLimit(lane);
   }
 
   @Override
   public Optional<String> readFailure() {
-    if (!consuming.isOpen()) {
+    if (!consumingConnection.isOpen()) {
       return Optional.of(
           "no lane can be consumed"
-              + consuming.trouble().text()
+              + consumingConnection.whySendsWait().text()
               + "; check that RabbitMQ runs, can be reached and accepts the login");
     }
-    String refused = shares.areWaiting() ? members.failure() : null;
+    String refused = shares.canOpenChannels() ? members.joinFailure() : null;
     return Optional.ofNullable(refused)
         .map(seen -> "the queues of the group cannot be consumed: " + seen)
-        .or(shares::failure)
+        .or(shares::describeFailure)
         .map(
             seen ->
                 seen + "; check that they exist and have a leader (rabbitmq-queues quorum_status)");
@@ -245,8 +254,8 @@ public final class RabbitSubscription
 
   @Override
   public void reportDemand(boolean idle, Set<Integer> starved) {
-    this.idle = idle;
-    this.starved = starved;
+    this.handlersIdle = idle;
+    this.starvedLanes = starved;
   }
 
   /** Sends no acknowledgement, so the broker sends no more than the prefetch. */
@@ -255,39 +264,39 @@ public final class RabbitSubscription
     List<Delivery> polled = new ArrayList<>();
     long heard;
     do {
-      heard = signal.rings();
-      dropEnded();
-      if (!shares.allChannels(ConsumeChannel::collect)) {
+      heard = signal.signalCount();
+      dropEndedChannels();
+      if (!shares.allChannelsMatch(ConsumeChannel::collectRedeliveries)) {
         return polled;
       }
-      collect(max, lane -> leaving.test(lane) ? max : 0, polled);
+      takeFromLanes(max, lane -> isLaneLeaving.test(lane) ? max : 0, polled);
     } while (polled.isEmpty()
         && max > 0
-        && shares.anyChannel(channel -> channel.expectsMore(leaving))
-        && signal.await(heard, SHORT_INTERVAL.toNanos()));
+        && shares.anyChannelMatches(channel -> channel.expectsMore(isLaneLeaving))
+        && signal.awaitSignalAfter(heard, SHORT_CHECK_INTERVAL.toNanos()));
     return polled;
   }
 
   /** Fills an empty list from the lanes in turn. */
-  private void collect(int max, IntUnaryOperator room, List<Delivery> polled) {
+  private void takeFromLanes(int max, IntUnaryOperator room, List<Delivery> polled) {
     Set<Integer> ours = new TreeSet<>();
     List<RabbitDelivery> fresh = new ArrayList<>();
-    int first = turn;
+    int first = nextLaneToPoll;
     for (int i = 0; i < target.lanes() && polled.size() < max; i++) {
       int lane = (first + i) % target.lanes();
       int wanted = Math.min(max - polled.size(), room.applyAsInt(lane));
-      ConsumeChannel channel = shares.of(lane).channel();
+      ConsumeChannel channel = shares.shareOf(lane).channel();
       if (wanted <= 0 || channel == null) {
         continue;
       }
       fresh.clear();
-      channel.take(lane, wanted, fresh);
+      channel.drainLaneTo(lane, wanted, fresh);
       if (fresh.isEmpty()) {
         continue;
       }
       polled.addAll(fresh);
-      turn = (lane + 1) % target.lanes();
-      if (shares.of(lane).assign(lane)) {
+      nextLaneToPoll = (lane + 1) % target.lanes();
+      if (shares.shareOf(lane).markAssigned(lane)) {
         ours.add(lane);
       }
     }
@@ -297,43 +306,45 @@ public final class RabbitSubscription
   }
 
   /** Reopens ended channels, if that is possible now; others continue meanwhile. */
-  private void reopen() {
-    dropEnded();
-    if (!isWaiting()) {
+  private void reopenChannels() {
+    dropEndedChannels();
+    if (!hasChannelsToReopen()) {
       return;
     }
-    Optional<Connection> connection = consuming.awaitOpen(Duration.ZERO);
+    Optional<Connection> connection = consumingConnection.awaitOpen(Duration.ZERO);
     if (connection.isEmpty()) {
       return;
     }
     if (hasTooManyChannels()) {
-      dropEnded();
-      leave(shares.all());
-      shares.spread(reservation.forLanes());
+      dropEndedChannels();
+      revokeShares(shares.all());
+      shares.spreadOverChannels(reservation.laneChannels());
     }
     try {
-      openAll(connection.get());
-      if (shares.failure().isEmpty()) {
-        deletedQueues.consumedAgain();
+      joinAndOpenChannels(connection.get());
+      if (shares.describeFailure().isEmpty()) {
+        deletedQueues.onAllQueuesConsumed();
       }
     } catch (IOException | ShutdownSignalException e) {
       renewQueues(e);
     }
   }
 
-  private boolean isWaiting() {
-    return shares.areWaiting() || (exclusive && members.isWaiting()) || hasTooManyChannels();
+  private boolean hasChannelsToReopen() {
+    return shares.canOpenChannels()
+        || (exclusive && members.isReadyToJoin())
+        || hasTooManyChannels();
   }
 
   private boolean hasTooManyChannels() {
-    return shares.all().size() > reservation.forLanes();
+    return shares.all().size() > reservation.laneChannels();
   }
 
-  private void dropEnded() {
-    Map<LaneShare, String> ended = shares.ended();
+  private void dropEndedChannels() {
+    Map<LaneShare, String> ended = shares.endReasonsByShare();
     Set<Integer> lost = new TreeSet<>();
-    ended.keySet().forEach(share -> deletedQueues.found(share.deleted()));
-    ended.forEach((share, why) -> lost.addAll(share.drop(why)));
+    ended.keySet().forEach(share -> deletedQueues.reportDeleted(share.deletedLanes()));
+    ended.forEach((share, why) -> lost.addAll(share.dropChannel(why)));
     if (!ended.isEmpty() && warnings.allows("lost")) {
       log.warn(
           "Lost lanes of {} for {}, consuming them again: {}; unsettled messages will be"
@@ -356,14 +367,14 @@ public final class RabbitSubscription
           target.group(),
           RabbitVerdicts.describe(seen));
     }
-    int code = RabbitVerdicts.code(seen).orElse(0);
+    int code = RabbitVerdicts.replyCode(seen).orElse(0);
     if (code == AMQP.ACCESS_REFUSED) {
-      throw RabbitVerdicts.asking("consume the queues of group " + target.group(), seen);
+      throw RabbitVerdicts.requestFailure("consume the queues of group " + target.group(), seen);
     }
     try {
       if (code == AMQP.NOT_FOUND) {
-        deletedQueues.found(membership.missing().get());
-        membership.renew().run();
+        deletedQueues.reportDeleted(membership.missingLanes().get());
+        membership.recreateQueues().run();
       }
     } catch (TransportException e) {
       if (e.verdict() == Verdict.REFUSED) {
@@ -375,49 +386,49 @@ public final class RabbitSubscription
   /** Releases lanes to other members if this one has more than its share. */
   private void releaseExcessLanes() {
     // One channel is never too many, so the members need not be counted then.
-    leave(shares.tooMany(shares.all().size() > 1 ? members.update() : 0));
+    revokeShares(shares.excessShares(shares.all().size() > 1 ? members.pollMemberCount() : 0));
     // Channels whose prefetch is too small are closed, and reopened at once with a larger one.
-    if (shares.anyChannel(ConsumeChannel::isOutgrown)) {
-      leave(shares.where(ConsumeChannel::isOutgrown));
+    if (shares.anyChannelMatches(ConsumeChannel::needsNewChannel)) {
+      revokeShares(shares.sharesMatching(ConsumeChannel::needsNewChannel));
     }
-    if (now() - widenedAt > WIDEN_NANOS) {
-      widenedAt = now();
-      leave(shares.where(ConsumeChannel::isNarrow));
+    if (elapsedNanos() - lastPrefetchReviewNanos > PREFETCH_REVIEW_INTERVAL_NANOS) {
+      lastPrefetchReviewNanos = elapsedNanos();
+      revokeShares(shares.sharesMatching(ConsumeChannel::isFixedPrefetchTooSmall));
     }
   }
 
-  private void leave(List<LaneShare> released) {
+  private void revokeShares(List<LaneShare> released) {
     Set<Integer> lanes = new TreeSet<>();
-    released.forEach(share -> lanes.addAll(share.assigned()));
+    released.forEach(share -> lanes.addAll(share.assignedLanes()));
     if (!lanes.isEmpty()) {
-      leaving = lanes::contains;
+      isLaneLeaving = lanes::contains;
       listener.revoking(lanes);
-      leaving = lane -> true;
+      isLaneLeaving = lane -> true;
     }
-    LaneShares.leave(released);
+    LaneShares.releaseAll(released);
   }
 
   @Override
   public boolean accept(Delivery delivery) {
-    RabbitDelivery ours = ours(delivery);
-    ConsumeChannel channel = shares.of(delivery.lane()).channel();
+    RabbitDelivery ours = asUnsettledDelivery(delivery);
+    ConsumeChannel channel = shares.shareOf(delivery.lane()).channel();
     if (ours == null || channel == null || !channel.accept(ours)) {
       return false;
     }
-    return ours.settle();
+    return ours.trySettle();
   }
 
   /** Whether this member could still accept a delivery. */
   public boolean isUnsettled(Delivery delivery) {
-    return ours(delivery) != null;
+    return asUnsettledDelivery(delivery) != null;
   }
 
   /** The delivery, if it was received on an open channel and is not settled. */
-  private @Nullable RabbitDelivery ours(Delivery delivery) {
-    ConsumeChannel channel = shares.of(delivery.lane()).channel();
+  private @Nullable RabbitDelivery asUnsettledDelivery(Delivery delivery) {
+    ConsumeChannel channel = shares.shareOf(delivery.lane()).channel();
     return channel != null
             && delivery instanceof RabbitDelivery ours
-            && ours.cameBy(channel.name())
+            && ours.isFromChannel(channel.name())
             && !ours.isSettled()
         ? ours
         : null;
@@ -439,7 +450,7 @@ public final class RabbitSubscription
    */
   @Override
   public Duration maxLateness() {
-    return lateness;
+    return maxLateness;
   }
 
   @Override
@@ -449,16 +460,16 @@ public final class RabbitSubscription
     }
     closed = true;
     try {
-      dropEnded();
-      leave(shares.all());
+      dropEndedChannels();
+      revokeShares(shares.all());
       members.leave(); // last, so that a member that counts only itself has the queues to itself
     } finally {
       memory.close();
       reservation.release();
     }
     deliveryLimits.reportAll();
-    if (letters.settles()) {
-      deletedQueues.forgetEarlier();
+    if (letterLimit.settlesLetters()) {
+      deletedQueues.clearEarlierDeletion();
     }
     log.debug("Stopped consuming {} for {}", target.topic(), target.group());
   }
@@ -466,7 +477,7 @@ public final class RabbitSubscription
   /**
    * Nanoseconds since the start of this subscription: small numbers, so that sums do not overflow.
    */
-  private long now() {
-    return System.nanoTime() - clockStart;
+  private long elapsedNanos() {
+    return System.nanoTime() - startNanos;
   }
 }

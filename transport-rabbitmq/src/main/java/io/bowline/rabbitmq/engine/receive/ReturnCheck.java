@@ -23,18 +23,18 @@ import java.util.OptionalLong;
  */
 final class ReturnCheck {
   /** The longest wait until the queues have noticed the end of the channel. */
-  private static final Duration LONGEST = Duration.ofSeconds(3);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(3);
 
-  private static final Duration PAUSE = Duration.ofMillis(10);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
   /** If a quorum queue does not answer within this time, the broker reports it as empty. */
-  private static final Duration GIVES_UP = Duration.ofMillis(250);
+  private static final Duration QUEUE_ANSWER_TIMEOUT = Duration.ofMillis(250);
 
   private final Connection connection;
   private final ConsumeTarget target;
 
   /** By lane: the fewest ready messages if none is dropped. */
-  private final Map<Integer, Long> expected = new HashMap<>();
+  private final Map<Integer, Long> expectedReadyByLane = new HashMap<>();
 
   private ReturnCheck(Connection connection, ConsumeTarget target) {
     this.connection = connection;
@@ -42,15 +42,15 @@ final class ReturnCheck {
   }
 
   /** Counts before a channel is closed, after its acknowledgements have taken effect. */
-  static ReturnCheck before(Channel closing, ConsumeTarget target, List<Returned> returned)
-      throws IOException {
+  static ReturnCheck countBeforeClose(
+      Channel closing, ConsumeTarget target, List<Returned> returned) throws IOException {
     ReturnCheck check = new ReturnCheck(closing.getConnection(), target);
     if (!returned.isEmpty()
-        && target.exclusive()
-        && GroupMembers.isAlone(closing, target.members())) {
+        && target.isExclusive()
+        && GroupMembers.isAlone(closing, target.membersQueue())) {
       for (Returned lane : returned) {
         long ready = closing.messageCount(target.queue(lane.lane()));
-        check.expected.put(lane.lane(), ready + lane.messages());
+        check.expectedReadyByLane.put(lane.lane(), ready + lane.messageCount());
       }
     }
     return check;
@@ -59,15 +59,15 @@ final class ReturnCheck {
   /** How many messages are missing, for the lanes in which that could be counted. */
   Map<Integer, Long> missingAfterClose() {
     Map<Integer, Long> missing = new HashMap<>();
-    if (expected.isEmpty()) {
+    if (expectedReadyByLane.isEmpty()) {
       return missing;
     }
-    long end = System.nanoTime() + LONGEST.toNanos();
+    long end = System.nanoTime() + MAX_WAIT.toNanos();
     try {
       Channel asking = Channels.open(connection);
       try {
-        for (Map.Entry<Integer, Long> lane : expected.entrySet()) {
-          readyWithoutConsumers(asking, target.queue(lane.getKey()), end)
+        for (Map.Entry<Integer, Long> lane : expectedReadyByLane.entrySet()) {
+          awaitReadyCount(asking, target.queue(lane.getKey()), end)
               .ifPresent(ready -> missing.put(lane.getKey(), Math.max(0, lane.getValue() - ready)));
         }
       } finally {
@@ -82,19 +82,21 @@ final class ReturnCheck {
   }
 
   /** The ready messages once the queue has no consumer; empty if it still has one at the end. */
-  private static OptionalLong readyWithoutConsumers(Channel asking, String queue, long end)
+  private static OptionalLong awaitReadyCount(Channel asking, String queue, long deadlineNanos)
       throws IOException, InterruptedException {
     do {
       long start = System.nanoTime();
       AMQP.Queue.DeclareOk seen = asking.queueDeclarePassive(queue);
-      boolean real = seen.getMessageCount() > 0 || System.nanoTime() - start < GIVES_UP.toNanos();
+      boolean real =
+          seen.getMessageCount() > 0 || System.nanoTime() - start < QUEUE_ANSWER_TIMEOUT.toNanos();
       if (seen.getConsumerCount() == 0 && real) {
         return OptionalLong.of(seen.getMessageCount());
       }
-      if (!new Signal().await(0, PAUSE.toNanos())) { // no event reports the consumer's end
+      if (!new Signal()
+          .awaitSignalAfter(0, POLL_INTERVAL.toNanos())) { // no event reports the consumer's end
         throw new InterruptedException();
       }
-    } while (System.nanoTime() - end < 0);
+    } while (System.nanoTime() - deadlineNanos < 0);
     return OptionalLong.empty();
   }
 }

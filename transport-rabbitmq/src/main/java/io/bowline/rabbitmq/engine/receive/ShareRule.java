@@ -19,7 +19,7 @@ final class ShareRule {
    *
    * @param held the lanes of this member, starting with those that it would rather keep
    */
-  static List<Integer> excess(int lanes, int members, List<Integer> held) {
+  static List<Integer> excessLanes(int lanes, int members, List<Integer> held) {
     int share = lanes / members;
     int even = 0;
     int remaining = 0;

@@ -27,26 +27,26 @@ import org.slf4j.LoggerFactory;
  */
 public final class SpillFiles {
   private static final Logger log = LoggerFactory.getLogger(SpillFiles.class);
-  private static final int FILE_BYTES = 16 << 20;
+  private static final int SEGMENT_BYTES = 16 << 20;
 
   /** How long {@link #hasRoom} is false after a refusal, so that lanes progress without files. */
-  private static final long AFTER_REFUSAL = Duration.ofMinutes(10).toNanos();
+  private static final long PAUSE_AFTER_FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
 
-  private final long mostBytes;
+  private final long maxBytes;
   private final OncePerMinute warnings = new OncePerMinute();
-  private @Nullable Segment current;
-  private long bytes;
+  private @Nullable Segment currentSegment;
+  private long usedBytes;
   private volatile boolean nearlyFull;
-  private volatile long refusedUntil = System.nanoTime();
+  private volatile long pausedUntilNanos = System.nanoTime();
 
   /** Where a message is stored in a temporary file. Each must be released exactly once. */
-  record Spilled(Envelope envelope, Segment segment, long offset, int header, int body) {}
+  record Spilled(Envelope envelope, Segment segment, long offset, int headerBytes, int bodyBytes) {}
 
   /** One temporary file, which is deleted when its last message is released. */
   static final class Segment {
     private final FileChannel file;
     private long length;
-    private int messages;
+    private int messageCount;
 
     private Segment() throws IOException {
       file = FileChannel.open(Files.createTempFile("bowline-", null), READ, WRITE, DELETE_ON_CLOSE);
@@ -54,30 +54,30 @@ public final class SpillFiles {
   }
 
   /**
-   * @param mostBytes the limit of all files together; 0 for no files
+   * @param maxBytes the limit of all files together; 0 for no files
    */
-  public SpillFiles(long mostBytes) {
-    this.mostBytes = mostBytes;
+  public SpillFiles(long maxBytes) {
+    this.maxBytes = maxBytes;
   }
 
-  long mostBytes() {
-    return mostBytes;
+  long maxBytes() {
+    return maxBytes;
   }
 
   /** Whether the files are usable, and hold at most two thirds of their limit. */
   boolean hasRoom() {
-    return mostBytes > 0 && !nearlyFull && System.nanoTime() - refusedUntil >= 0;
+    return maxBytes > 0 && !nearlyFull && System.nanoTime() - pausedUntilNanos >= 0;
   }
 
   /** Stores a message; null if that is not possible. */
   synchronized @Nullable Spilled write(Delivery message) {
-    if (mostBytes == 0) {
+    if (maxBytes == 0) {
       return null;
     }
     try {
-      return append(message);
+      return appendToSegment(message);
     } catch (IOException | RuntimeException e) {
-      refusedUntil = System.nanoTime() + AFTER_REFUSAL;
+      pausedUntilNanos = System.nanoTime() + PAUSE_AFTER_FAILURE_NANOS;
       if (warnings.allows("write")) {
         log.warn(
             "Cannot keep large prefetched messages in java.io.tmpdir: {}. Their lane may be"
@@ -89,27 +89,30 @@ public final class SpillFiles {
     }
   }
 
-  private Spilled append(Delivery message) throws IOException {
+  private Spilled appendToSegment(Delivery message) throws IOException {
     byte[] body = message.getBody();
     byte[] header = message.getProperties().toFrame(0, body.length).getPayload();
     long size = (long) header.length + body.length;
-    if (bytes + size > mostBytes) {
+    if (usedBytes + size > maxBytes) {
       throw new IOException("'prefetch.disk.mib' is used up");
     }
-    Segment segment = current == null || current.length >= FILE_BYTES ? new Segment() : current;
-    current = segment;
+    Segment segment =
+        currentSegment == null || currentSegment.length >= SEGMENT_BYTES
+            ? new Segment()
+            : currentSegment;
+    currentSegment = segment;
     Spilled spilled =
         new Spilled(message.getEnvelope(), segment, segment.length, header.length, body.length);
-    segment.messages++;
+    segment.messageCount++;
     segment.length += size;
-    add(size);
+    addUsedBytes(size);
     try {
       var out = Channels.newOutputStream(segment.file.position(spilled.offset));
       out.write(header);
       out.write(body);
       return spilled;
     } catch (IOException e) {
-      current = null;
+      currentSegment = null;
       release(spilled);
       throw e;
     }
@@ -118,8 +121,8 @@ public final class SpillFiles {
   synchronized Delivery read(Spilled spilled) throws IOException {
     var in =
         new DataInputStream(Channels.newInputStream(spilled.segment.file.position(spilled.offset)));
-    byte[] header = new byte[spilled.header];
-    byte[] body = new byte[spilled.body];
+    byte[] header = new byte[spilled.headerBytes];
+    byte[] body = new byte[spilled.bodyBytes];
     in.readFully(header);
     in.readFully(body);
     var properties = new DataInputStream(new ByteArrayInputStream(header));
@@ -129,11 +132,11 @@ public final class SpillFiles {
 
   synchronized void release(Spilled spilled) {
     Segment segment = spilled.segment;
-    if (--segment.messages > 0) {
+    if (--segment.messageCount > 0) {
       return;
     }
-    add(-segment.length);
-    current = current == segment ? null : current;
+    addUsedBytes(-segment.length);
+    currentSegment = currentSegment == segment ? null : currentSegment;
     try {
       segment.file.close();
     } catch (IOException e) {
@@ -141,8 +144,8 @@ public final class SpillFiles {
     }
   }
 
-  private void add(long more) {
-    bytes += more;
-    nearlyFull = bytes > mostBytes / 3 * 2;
+  private void addUsedBytes(long more) {
+    usedBytes += more;
+    nearlyFull = usedBytes > maxBytes / 3 * 2;
   }
 }

@@ -14,74 +14,74 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class Outstanding {
-  private final Signal none = new Signal();
-  private final int mostMessages;
-  private final long mostBytes;
+  private final Signal drained = new Signal();
+  private final int maxMessages;
+  private final long maxBytes;
   private final AtomicInteger messages = new AtomicInteger();
   private final AtomicLong bytes = new AtomicLong();
-  private volatile boolean awaited;
+  private volatile boolean drainAwaited;
 
   /** Since when no send was accepted within the limits, by {@link System#nanoTime}, or null. */
-  private volatile @Nullable Long fullSince;
+  private volatile @Nullable Long fullSinceNanos;
 
-  Outstanding(int mostMessages, long mostBytes) {
-    this.mostMessages = mostMessages;
-    this.mostBytes = mostBytes;
+  Outstanding(int maxMessages, long maxBytes) {
+    this.maxMessages = maxMessages;
+    this.maxBytes = maxBytes;
   }
 
   /** Returns null if another send is accepted, else the limit that is reached. */
-  @Nullable String enter(int size) {
-    String full = enter(size, mostMessages, mostBytes);
-    if (full == null && fullSince != null) {
-      fullSince = null;
+  @Nullable String tryAcquire(int size) {
+    String full = tryAcquire(size, maxMessages, maxBytes);
+    if (full == null && fullSinceNanos != null) {
+      fullSinceNanos = null;
     }
     return full;
   }
 
   /**
-   * Accepts a send that {@link #enter} did not, if its lane has none left from the time before the
-   * limit was reached.
+   * Accepts a send that {@link #tryAcquire} did not, if its lane has none left from the time before
+   * the limit was reached.
    *
    * @param oldest when the oldest unanswered send of its lane was accepted
    */
-  boolean enterReserve(int size, OptionalLong oldest, long now) {
-    Long known = fullSince;
+  boolean tryAcquireReserve(int size, OptionalLong oldest, long now) {
+    Long known = fullSinceNanos;
     long since = known == null ? now : known;
     if (known == null) {
-      fullSince = now;
+      fullSinceNanos = now;
     }
     return (oldest.isEmpty() || oldest.getAsLong() - since >= 0)
-        && enter(size, mostMessages + mostMessages / 4, mostBytes + mostBytes / 4) == null;
+        && tryAcquire(size, maxMessages + maxMessages / 4, maxBytes + maxBytes / 4) == null;
   }
 
-  private @Nullable String enter(int size, int mostMessages, long mostBytes) {
-    if (messages.incrementAndGet() > mostMessages) {
-      left();
-      return mostMessages + " messages";
+  private @Nullable String tryAcquire(int size, int messageLimit, long byteLimit) {
+    if (messages.incrementAndGet() > messageLimit) {
+      decrementMessages();
+      return messageLimit + " messages";
     }
-    if (bytes.addAndGet(size) > mostBytes) {
+    if (bytes.addAndGet(size) > byteLimit) {
       bytes.addAndGet(-size);
-      left();
-      return mostBytes + " bytes";
+      decrementMessages();
+      return byteLimit + " bytes";
     }
     return null;
   }
 
-  void leave(int size) {
+  void release(int size) {
     bytes.addAndGet(-size);
-    left();
+    decrementMessages();
   }
 
-  private void left() {
-    if (messages.decrementAndGet() == 0 && awaited) {
-      none.ring();
+  private void decrementMessages() {
+    if (messages.decrementAndGet() == 0 && drainAwaited) {
+      drained.signalAll();
     }
   }
 
   /** Waits until no send is outstanding; returns false after this time, or after an interrupt. */
-  boolean awaitNone(Duration patience) {
-    awaited = true; // set before the number is read, so that later ends signal this thread
-    none.awaitWhile(() -> messages.get() > 0, patience.toNanos());
+  boolean awaitDrained(Duration timeout) {
+    drainAwaited = true; // set before the number is read, so that later ends signal this thread
+    drained.awaitWhile(() -> messages.get() > 0, timeout.toNanos());
     return messages.get() == 0;
   }
 }

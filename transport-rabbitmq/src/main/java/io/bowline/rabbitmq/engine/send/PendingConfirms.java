@@ -22,23 +22,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingConfirms {
   /** RabbitMQ's {@code quorum_commands_soft_limit}. */
-  private static final int RENEWED_BELOW = 32;
+  private static final int WINDOW_RENEWAL_THRESHOLD = 32;
 
-  private final int window;
+  private final int windowSize;
   private final Deque<Publication> unanswered = new ArrayDeque<>();
 
   /** The unanswered messages that have not timed out. */
-  private int awaited;
+  private int awaitedCount;
 
   /** How many more messages the window allows. */
-  private int room;
+  private int remainingWindow;
 
   /** The number of the last message. */
-  private long last;
+  private long lastNumber;
 
   /** The destination of a message, to match returned messages, which have no number. */
   record Address(String exchange, String routingKey, @Nullable String messageId) {
-    boolean isOf(Publication publication) {
+    boolean matches(Publication publication) {
       Outgoing message = publication.message();
       return exchange.equals(publication.route().exchange(message))
           && routingKey.equals(publication.route().key())
@@ -46,8 +46,8 @@ final class PendingConfirms {
     }
   }
 
-  PendingConfirms(int window) {
-    this.window = window;
+  PendingConfirms(int windowSize) {
+    this.windowSize = windowSize;
   }
 
   /** Whether the broker has answered everything, including what timed out. */
@@ -56,13 +56,14 @@ final class PendingConfirms {
   }
 
   /** Whether a send in flight has no result yet. */
-  boolean isAwaited() {
-    return awaited > 0;
+  boolean hasAwaitedSends() {
+    return awaitedCount > 0;
   }
 
   /** Whether no further message can be added before the broker answers. */
   boolean isFull() {
-    return room <= 0 && unanswered.size() >= Math.min(window, RENEWED_BELOW);
+    return remainingWindow <= 0
+        && unanswered.size() >= Math.min(windowSize, WINDOW_RENEWAL_THRESHOLD);
   }
 
   /**
@@ -70,16 +71,16 @@ final class PendingConfirms {
    *
    * @param draining whether the channel is to become empty before its window is renewed
    */
-  boolean add(Publication publication, long sequence, boolean draining) {
-    if (unanswered.size() < (draining ? 1 : RENEWED_BELOW)) {
-      room = window - unanswered.size();
+  boolean tryAdd(Publication publication, long sequence, boolean draining) {
+    if (unanswered.size() < (draining ? 1 : WINDOW_RENEWAL_THRESHOLD)) {
+      remainingWindow = windowSize - unanswered.size();
     }
-    if (room <= 0) {
+    if (remainingWindow <= 0) {
       return false;
     }
-    room--;
-    awaited++;
-    publication.begin(++last, sequence);
+    remainingWindow--;
+    awaitedCount++;
+    publication.markInFlight(++lastNumber, sequence);
     unanswered.addLast(publication);
     return true;
   }
@@ -88,25 +89,25 @@ final class PendingConfirms {
    * Withdraws the last number, for a message that was provably not published; false if the message
    * has timed out meanwhile.
    */
-  boolean withdraw() {
-    last--;
-    room++;
-    return removed(unanswered.removeLast());
+  boolean withdrawLast() {
+    lastNumber--;
+    remainingWindow++;
+    return countRemoval(unanswered.removeLast());
   }
 
   /** Whether nothing was published after this message. */
   boolean isLast(Publication publication) {
-    return publication.number() == last;
+    return publication.confirmNumber() == lastNumber;
   }
 
   /** The sequence of the last unanswered message, if there is one. */
   long lastSequence() {
-    return unanswered.getLast().sequence();
+    return unanswered.getLast().writeSequence();
   }
 
   /** The oldest send in flight that has no result yet, or null. */
-  @Nullable Publication oldest() {
-    if (awaited > 0) {
+  @Nullable Publication oldestAwaited() {
+    if (awaitedCount > 0) {
       for (Publication each : unanswered) {
         if (!each.isPlaceholder()) {
           return each;
@@ -120,27 +121,27 @@ final class PendingConfirms {
    * Records that the broker returned a message. Returns come before the confirm and in the order of
    * publishing, so the first match is the right one, even if an id was sent twice.
    */
-  void returned(Address address, Returned why) {
+  void markReturned(Address address, Returned why) {
     for (Publication each : unanswered) {
-      if (each.returned() == null && address.isOf(each)) {
-        each.giveBack(why);
+      if (each.returnReason() == null && address.matches(each)) {
+        each.markReturned(why);
         return;
       }
     }
   }
 
   /** Removes and returns answered messages and placeholders: one number, or all up to it. */
-  List<Publication> answered(long number, boolean multiple) {
+  List<Publication> removeAnswered(long number, boolean multiple) {
     List<Publication> answered = new ArrayList<>();
     Iterator<Publication> all = unanswered.iterator();
     while (all.hasNext()) {
       Publication each = all.next();
-      if (each.number() > number) {
+      if (each.confirmNumber() > number) {
         break;
       }
-      if (multiple || each.number() == number) {
+      if (multiple || each.confirmNumber() == number) {
         all.remove();
-        removed(each);
+        countRemoval(each);
         answered.add(each);
       }
     }
@@ -148,7 +149,7 @@ final class PendingConfirms {
   }
 
   /** Replaces overdue messages by placeholders, and returns them, the oldest first. */
-  List<Publication> removeLate(Predicate<Publication> isLate) {
+  List<Publication> removeOverdue(Predicate<Publication> isLate) {
     List<Publication> late = new ArrayList<>();
     for (int left = unanswered.size(); left > 0; left--) {
       Publication each = unanswered.removeFirst();
@@ -156,23 +157,23 @@ final class PendingConfirms {
       if (overdue) {
         late.add(each);
       }
-      unanswered.addLast(overdue ? each.placeholder() : each);
+      unanswered.addLast(overdue ? each.toPlaceholder() : each);
     }
-    awaited -= late.size();
+    awaitedCount -= late.size();
     return late;
   }
 
   /** Removes everything, and returns the sends without a result in the order of publishing. */
-  List<Publication> close() {
-    List<Publication> rest = answered(last, true);
+  List<Publication> removeAll() {
+    List<Publication> rest = removeAnswered(lastNumber, true);
     rest.removeIf(Publication::isPlaceholder);
     return rest;
   }
 
-  private boolean removed(Publication publication) {
+  private boolean countRemoval(Publication publication) {
     boolean wasAwaited = !publication.isPlaceholder();
     if (wasAwaited) {
-      awaited--;
+      awaitedCount--;
     }
     return wasAwaited;
   }

@@ -19,7 +19,7 @@ public final class Publication {
   private static final Route UNROUTED = new Route("", List.of(), false);
 
   private final Outgoing message;
-  private final long came;
+  private final long acceptedAtNanos;
   private final BooleanSupplier withdrawn;
   private final CompletableFuture<Receipt> outcome = new CompletableFuture<>();
 
@@ -30,9 +30,9 @@ public final class Publication {
   private final @Nullable Outstanding outstanding;
 
   private Route route = UNROUTED;
-  private long number;
-  private long sequence;
-  private @Nullable Returned returned;
+  private long confirmNumber;
+  private long writeSequence;
+  private @Nullable Returned returnReason;
 
   /** Why the broker returned a message. */
   record Returned(int code, String text) {}
@@ -42,7 +42,7 @@ public final class Publication {
       Outgoing message, long now, @Nullable Outstanding outstanding, BooleanSupplier withdrawn) {
     this.withdrawn = withdrawn;
     this.message = message;
-    this.came = now;
+    this.acceptedAtNanos = now;
     this.outstanding = outstanding;
   }
 
@@ -55,7 +55,7 @@ public final class Publication {
   }
 
   /** Sets the message's route, before it is written. */
-  void route(Route chosen) {
+  void setRoute(Route chosen) {
     route = chosen;
   }
 
@@ -64,8 +64,8 @@ public final class Publication {
   }
 
   /** When the send was accepted, by {@link System#nanoTime}. */
-  long came() {
-    return came;
+  long acceptedAtNanos() {
+    return acceptedAtNanos;
   }
 
   public CompletableFuture<Receipt> outcome() {
@@ -73,31 +73,31 @@ public final class Publication {
   }
 
   /** Marks the send as in flight, before its first byte is written. */
-  void begin(long number, long sequence) {
-    this.number = number;
-    this.sequence = sequence;
+  void markInFlight(long number, long sequence) {
+    this.confirmNumber = number;
+    this.writeSequence = sequence;
   }
 
   /** The message's number on its channel, which the broker's answer names. */
-  long number() {
-    return number;
+  long confirmNumber() {
+    return confirmNumber;
   }
 
   /** The message's position among the writes of all channels. */
-  long sequence() {
-    return sequence;
+  long writeSequence() {
+    return writeSequence;
   }
 
   /**
    * A copy without a body, which takes this send's place after a timeout until the broker answers.
    */
-  Publication placeholder() {
+  Publication toPlaceholder() {
     Outgoing address =
         new Outgoing(message.messageId(), message.topic(), message.lane(), null, Map.of(), NO_BODY);
-    Publication placeholder = new Publication(address, came, null, () -> false);
-    placeholder.begin(number, sequence);
+    Publication placeholder = new Publication(address, acceptedAtNanos, null, () -> false);
+    placeholder.markInFlight(confirmNumber, writeSequence);
     placeholder.route = route;
-    placeholder.returned = returned;
+    placeholder.returnReason = returnReason;
     return placeholder;
   }
 
@@ -106,21 +106,21 @@ public final class Publication {
   }
 
   /** Records a return, on the thread that reads the confirm afterwards. */
-  void giveBack(Returned why) {
-    returned = why;
+  void markReturned(Returned why) {
+    returnReason = why;
   }
 
-  @Nullable Returned returned() {
-    return returned;
+  @Nullable Returned returnReason() {
+    return returnReason;
   }
 
   public void confirm() {
-    leave();
+    releaseOutstanding();
     outcome.complete(new Receipt(message.messageId(), message.topic(), message.lane(), ""));
   }
 
   void fail(TransportException failure) {
-    leave();
+    releaseOutstanding();
     outcome.completeExceptionally(failure);
   }
 
@@ -128,9 +128,9 @@ public final class Publication {
    * Frees this send's part of the limit. That does not depend on the future's state, because the
    * caller may cancel the future.
    */
-  private void leave() {
+  private void releaseOutstanding() {
     if (outstanding != null) {
-      outstanding.leave(message.body().length);
+      outstanding.release(message.body().length);
     }
   }
 }

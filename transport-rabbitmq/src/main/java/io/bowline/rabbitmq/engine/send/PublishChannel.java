@@ -20,45 +20,45 @@ import org.jspecify.annotations.Nullable;
  */
 final class PublishChannel {
   private final Channel channel;
-  private final PublishChannels all;
-  private final PendingConfirms pending;
+  private final PublishChannels pool;
+  private final PendingConfirms pendingConfirms;
   private volatile @Nullable PublishLane lane;
-  private volatile @Nullable ShutdownSignalException end;
+  private volatile @Nullable ShutdownSignalException endReason;
 
-  private PublishChannel(Channel channel, PublishChannels all, int window) {
+  private PublishChannel(Channel channel, PublishChannels pool, int window) {
     this.channel = channel;
-    this.all = all;
-    this.pending = new PendingConfirms(window);
+    this.pool = pool;
+    this.pendingConfirms = new PendingConfirms(window);
   }
 
   static PublishChannel of(Channel channel, PublishChannels all, int window) throws IOException {
     PublishChannel opened = new PublishChannel(channel, all, window);
-    channel.addReturnListener(opened::returned);
-    channel.addConfirmListener(opened::acked, opened::nacked);
+    channel.addReturnListener(opened::onReturn);
+    channel.addConfirmListener(opened::onAck, opened::onNack);
     // The client's confirmSelect would wait a round trip, and store each number.
     channel.asyncRpc(new AMQP.Confirm.Select.Builder().nowait().build());
-    channel.addShutdownListener(opened::ended);
+    channel.addShutdownListener(opened::onShutdown);
     return opened;
   }
 
   /** The channel's unanswered messages. Guarded by the lane that uses this channel. */
-  PendingConfirms pending() {
-    return pending;
+  PendingConfirms pendingConfirms() {
+    return pendingConfirms;
   }
 
   /**
    * Takes the channel from its lane, if that has nothing in flight, and returns whether the channel
    * is free.
    */
-  boolean release() {
+  boolean tryRelease() {
     PublishLane user = lane;
-    return user == null || user.detach(this);
+    return user == null || user.tryDetach(this);
   }
 
   /** Gives a free channel to a lane, if that still needs one. */
-  void assign(PublishLane user) {
+  void assignTo(PublishLane user) {
     lane = user;
-    if (!user.attach(this)) {
+    if (!user.tryAttach(this)) {
       lane = null;
     }
   }
@@ -68,9 +68,9 @@ final class PublishChannel {
    * yet.
    */
   boolean checkOpen() {
-    ShutdownSignalException reason = end == null ? channel.getCloseReason() : end;
+    ShutdownSignalException reason = endReason == null ? channel.getCloseReason() : endReason;
     if (reason != null) {
-      ended(reason);
+      onShutdown(reason);
     }
     return reason == null;
   }
@@ -88,7 +88,7 @@ final class PublishChannel {
           publication.route().exchange(message),
           publication.route().key(),
           true,
-          RabbitMessages.properties(message, publication.route().headers()),
+          RabbitMessages.toAmqpProperties(message, publication.route().headers()),
           message.body());
     } catch (AlreadyClosedException e) {
       // Nothing was written: the client checks that the channel is open before it writes the
@@ -99,38 +99,38 @@ final class PublishChannel {
       // Nothing was written: the client refuses names and headers that do not fit into a frame
       // before the first byte.
       user.withdraw(publication, this);
-      user.refuse(publication, RabbitVerdicts.unwritable(message, e));
+      user.refuseFirst(publication, RabbitVerdicts.encodingFailure(message, e));
     }
   }
 
-  private void returned(Return back) {
+  private void onReturn(Return back) {
     PublishLane user = lane;
     if (user != null) {
       String id = back.getProperties().getMessageId();
-      user.returned(
+      user.onReturned(
           this,
           new Address(back.getExchange(), back.getRoutingKey(), id),
           new Returned(back.getReplyCode(), back.getReplyText()));
     }
   }
 
-  private void acked(long number, boolean multiple) {
+  private void onAck(long number, boolean multiple) {
     PublishLane user = lane;
     if (user == null) {
       return;
     }
-    for (Publication each : user.acked(this, number, multiple)) {
-      all.answered(each);
-      Returned returned = each.returned();
+    for (Publication each : user.onAcked(this, number, multiple)) {
+      pool.onAnswered(each);
+      Returned returned = each.returnReason();
       if (returned == null) {
         if (each.route().byTag()) {
           user.routesByTag = true;
         }
         each.confirm();
-      } else if (returned.code() == AMQP.NO_ROUTE && isOwnFault(each, user)) {
-        each.fail(RabbitVerdicts.unboundTag(each.message()));
+      } else if (returned.code() == AMQP.NO_ROUTE && isMessageFault(each, user)) {
+        each.fail(RabbitVerdicts.unboundTagFailure(each.message()));
       } else {
-        each.fail(RabbitVerdicts.returned(each.message(), returned.code(), returned.text()));
+        each.fail(RabbitVerdicts.returnedFailure(each.message(), returned.code(), returned.text()));
       }
     }
   }
@@ -139,24 +139,24 @@ final class PublishChannel {
    * Whether a message is unroutable because of its tag. An untagged one waits for the first group
    * instead, unless the exchange is known to route by tags.
    */
-  private static boolean isOwnFault(Publication unroutable, PublishLane lane) {
+  private static boolean isMessageFault(Publication unroutable, PublishLane lane) {
     return unroutable.route().byTag() || (lane.routesByTag && unroutable.message().tag() == null);
   }
 
-  private void nacked(long number, boolean multiple) {
+  private void onNack(long number, boolean multiple) {
     PublishLane user = lane;
     if (user != null) {
-      user.nacked(this, number, multiple).forEach(all::answered);
+      user.onNacked(this, number, multiple).forEach(pool::onAnswered);
     }
   }
 
   /** Fails the sends in flight. Further calls have no effect. */
-  void ended(ShutdownSignalException reason) {
-    end = reason;
+  void onShutdown(ShutdownSignalException reason) {
+    endReason = reason;
     PublishLane user = lane;
-    all.ended(this, user, reason);
+    pool.onChannelEnded(this, user, reason);
     if (user != null) {
-      user.ended(this, reason);
+      user.onChannelEnded(this, reason);
     }
   }
 }

@@ -29,58 +29,58 @@ import org.jspecify.annotations.Nullable;
  */
 final class PublishChannels {
   /** Bodies up to this size are assumed to be within the broker's limit, in bytes. */
-  private static final int SMALL_BODY = 4096;
+  private static final int SMALL_BODY_BYTES = 4096;
 
-  private final OpenConnection socket;
+  private final OpenConnection openConnection;
   private final Connection connection;
   private final Events events;
   private final WriteProgress progress;
-  private final Executor openers;
+  private final Executor openExecutor;
   private final ChannelBudget budget;
-  private final int window;
-  private final Set<PublishChannel> open = ConcurrentHashMap.newKeySet();
-  private final Queue<PublishChannel> unused = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger opening = new AtomicInteger();
-  private final Set<PublishLane> wanting = new LinkedHashSet<>();
-  private boolean scarce;
-  private volatile boolean givenUp;
+  private final int windowSize;
+  private final Set<PublishChannel> openChannels = ConcurrentHashMap.newKeySet();
+  private final Queue<PublishChannel> unassignedChannels = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger channelsBeingOpened = new AtomicInteger();
+  private final Set<PublishLane> waitingLanes = new LinkedHashSet<>();
+  private boolean channelsScarce;
+  private volatile boolean abandoned;
 
   /** The largest body that this broker is known to accept. */
-  private volatile int safeBody = SMALL_BODY;
+  private volatile int safeBodyBytes = SMALL_BODY_BYTES;
 
   /** The broker's limit for a body, once it has named it. */
-  private volatile int largestBody = Integer.MAX_VALUE;
+  private volatile int maxBodyBytes = Integer.MAX_VALUE;
 
   /** Receives what happens to the channels, on any thread. */
   interface Events {
     /** A channel is ready to be assigned. */
-    void opened();
+    void onChannelOpened();
 
     /** A channel could not be opened. This call may wait, which delays the next attempt. */
-    void cannotOpen(Exception why);
+    void onOpenFailed(Exception why);
 
     /** A channel has ended. Called before the results of its sends in flight are reported. */
-    void ended(String topic, ShutdownSignalException reason);
+    void onChannelEnded(String topic, ShutdownSignalException reason);
   }
 
   PublishChannels(
-      OpenConnection socket,
+      OpenConnection openConnection,
       RabbitSettings settings,
       ChannelBudget budget,
       WriteProgress progress,
-      Executor openers,
+      Executor openExecutor,
       Events events) {
-    this.socket = socket;
-    this.connection = socket.connection();
+    this.openConnection = openConnection;
+    this.connection = openConnection.connection();
     this.events = events;
     this.progress = progress;
-    this.openers = openers;
+    this.openExecutor = openExecutor;
     this.budget = budget;
-    this.window = settings.publishingWindow();
+    this.windowSize = settings.publishingWindow();
   }
 
-  private int most() {
-    return Math.min(budget.publishing(), Channels.most(connection));
+  private int maxChannels() {
+    return Math.min(budget.publishingChannels(), Channels.maxChannels(connection));
   }
 
   /**
@@ -88,93 +88,96 @@ final class PublishChannels {
    * frees them.
    */
   boolean isOverBudget() {
-    return open.size() > most();
+    return openChannels.size() > maxChannels();
   }
 
-  OpenConnection socket() {
-    return socket;
+  OpenConnection openConnection() {
+    return openConnection;
   }
 
   boolean isOpen() {
-    return !givenUp && connection.isOpen();
+    return !abandoned && connection.isOpen();
   }
 
-  int largestBody() {
-    return largestBody;
+  int maxBodyBytes() {
+    return maxBodyBytes;
   }
 
   /** Whether the broker may close the channel over the size of this message. */
-  boolean isRisky(Publication publication) {
-    return publication.message().body().length > safeBody;
+  boolean mayBeTooLarge(Publication publication) {
+    return publication.message().body().length > safeBodyBytes;
   }
 
   /** Notes that a lane needs a channel; it is woken when it has one. */
-  void request(PublishLane lane) {
-    wanting.add(lane);
+  void requestChannel(PublishLane lane) {
+    waitingLanes.add(lane);
   }
 
   /** Whether a lane waits for a channel. */
-  boolean isWanted() {
-    return !wanting.isEmpty();
+  boolean hasWaitingLanes() {
+    return !waitingLanes.isEmpty();
   }
 
   /** Whether a lane waits for the channel of another one. */
-  boolean isScarce() {
-    return scarce;
+  boolean areChannelsScarce() {
+    return channelsScarce;
   }
 
   /** Gives channels to the lanes that wait, the longest waiting first, and opens more. */
-  void assign() {
-    if (wanting.isEmpty()) {
+  void assignChannels() {
+    if (waitingLanes.isEmpty()) {
       return;
     }
-    wanting.removeIf(lane -> !lane.needsChannel());
-    Iterator<PublishLane> lanes = wanting.iterator();
-    Iterator<PublishChannel> used = open.iterator();
+    waitingLanes.removeIf(lane -> !lane.needsChannel());
+    Iterator<PublishLane> lanes = waitingLanes.iterator();
+    Iterator<PublishChannel> used = openChannels.iterator();
     while (lanes.hasNext()) {
-      PublishChannel free = free(used);
+      PublishChannel free = takeFreeChannel(used);
       if (free == null) {
         break;
       }
-      free.assign(lanes.next());
+      free.assignTo(lanes.next());
       lanes.remove();
     }
-    while (opening.get() + unused.size() < wanting.size() && opening.get() + open.size() < most()) {
-      opening.incrementAndGet();
-      openers.execute(this::openOne);
+    while (channelsBeingOpened.get() + unassignedChannels.size() < waitingLanes.size()
+        && channelsBeingOpened.get() + openChannels.size() < maxChannels()) {
+      channelsBeingOpened.incrementAndGet();
+      openExecutor.execute(this::openChannel);
     }
-    scarce = !wanting.isEmpty() && open.size() >= most();
+    channelsScarce = !waitingLanes.isEmpty() && openChannels.size() >= maxChannels();
   }
 
-  private @Nullable PublishChannel free(Iterator<PublishChannel> used) {
-    for (PublishChannel next = unused.poll(); next != null; next = unused.poll()) {
-      if (next.release()) {
+  private @Nullable PublishChannel takeFreeChannel(Iterator<PublishChannel> used) {
+    for (PublishChannel next = unassignedChannels.poll();
+        next != null;
+        next = unassignedChannels.poll()) {
+      if (next.tryRelease()) {
         return next;
       }
     }
-    while (open.size() >= most() && used.hasNext()) {
+    while (openChannels.size() >= maxChannels() && used.hasNext()) {
       PublishChannel next = used.next();
-      if (next.release()) {
+      if (next.tryRelease()) {
         return next;
       }
     }
     return null;
   }
 
-  private void openOne() {
+  private void openChannel() {
     try {
-      PublishChannel opened = PublishChannel.of(newChannel(), this, window);
-      open.add(opened);
+      PublishChannel opened = PublishChannel.of(newChannel(), this, windowSize);
+      openChannels.add(opened);
       if (opened.checkOpen()) {
-        unused.add(opened);
+        unassignedChannels.add(opened);
       }
     } catch (IOException | RuntimeException e) {
       if (isOpen()) {
-        events.cannotOpen(e);
+        events.onOpenFailed(e);
       }
     } finally {
-      opening.decrementAndGet();
-      events.opened();
+      channelsBeingOpened.decrementAndGet();
+      events.onChannelOpened();
     }
   }
 
@@ -182,7 +185,7 @@ final class PublishChannels {
     long behind = progress.lastSequence();
     try {
       Channel channel = Channels.open(connection);
-      progress.answered(behind);
+      progress.onAnswered(behind);
       return channel;
     } catch (ChannelContinuationTimeoutException e) {
       // The channel is usable despite the timeout: on a slow link its request waits behind
@@ -192,41 +195,42 @@ final class PublishChannels {
   }
 
   /** The broker has answered a message, on the client's thread. */
-  void answered(Publication publication) {
-    progress.answered(publication.sequence());
-    if (isRisky(publication)) {
-      safeBody = publication.message().body().length;
+  void onAnswered(Publication publication) {
+    progress.onAnswered(publication.writeSequence());
+    if (mayBeTooLarge(publication)) {
+      safeBodyBytes = publication.message().body().length;
     }
   }
 
-  void ended(PublishChannel channel, @Nullable PublishLane lane, ShutdownSignalException reason) {
-    RabbitVerdicts.largestTaken(reason)
+  void onChannelEnded(
+      PublishChannel channel, @Nullable PublishLane lane, ShutdownSignalException reason) {
+    RabbitVerdicts.parseMaxBodyBytes(reason)
         .ifPresent(
             bytes -> {
-              largestBody = bytes;
-              safeBody = bytes;
+              maxBodyBytes = bytes;
+              safeBodyBytes = bytes;
             });
-    if (lane != null && open.contains(channel)) {
-      events.ended(lane.name().topic(), reason);
+    if (lane != null && openChannels.contains(channel)) {
+      events.onChannelEnded(lane.name().topic(), reason);
     }
-    open.remove(channel);
+    openChannels.remove(channel);
   }
 
   /** Ends all channels; sends in flight are UNKNOWN. The caller ends the connection. */
-  void giveUp(Throwable why) {
+  void abandonChannels(Throwable why) {
     ShutdownSignalException reason = new ShutdownSignalException(false, true, null, connection);
     reason.initCause(why);
-    end(reason);
+    endAllChannels(reason);
   }
 
-  private void end(ShutdownSignalException reason) {
-    givenUp = true;
-    open.forEach(channel -> channel.ended(reason));
+  private void endAllChannels(ShutdownSignalException reason) {
+    abandoned = true;
+    openChannels.forEach(channel -> channel.onShutdown(reason));
   }
 
   /** Hands all lanes over to the next connection, after this one has ended. */
-  void leave() {
-    end(connection.getCloseReason());
-    wanting.forEach(PublishLane::wake);
+  void handOverLanes() {
+    endAllChannels(connection.getCloseReason());
+    waitingLanes.forEach(PublishLane::scheduleIfWaiting);
   }
 }

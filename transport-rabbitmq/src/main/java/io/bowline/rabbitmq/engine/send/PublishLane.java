@@ -25,23 +25,23 @@ import org.jspecify.annotations.Nullable;
 final class PublishLane {
   private final TopicLane name;
   private final PublishQueue queue;
-  private final Deque<Publication> waiting = new ArrayDeque<>();
+  private final Deque<Publication> waitingSends = new ArrayDeque<>();
   private @Nullable PublishChannel channel;
 
   /** When the broker last answered something ahead of this lane's sends. */
-  private long progressed;
+  private long lastProgressNanos;
 
   /** The threads that are reporting failures; nothing is written until they have finished. */
-  private int reporting;
+  private int reportingThreads;
 
   /** Whether the broker accepts messages of this lane; until then they are written one by one. */
-  private boolean accepted;
+  private boolean brokerAccepts;
 
   /** Whether the last message was written alone, so that the next one waits for its result. */
-  private boolean alone;
+  private boolean lastWrittenAlone;
 
   /** Whether nothing was written yet on the lane's channel. */
-  private boolean fresh;
+  private boolean channelUnused;
 
   private boolean scheduled;
   private boolean lookingUp;
@@ -52,15 +52,15 @@ final class PublishLane {
 
   /** The failures of sends whose time is over. */
   interface Timeouts {
-    TransportException unanswered(Outgoing message);
+    TransportException unansweredFailure(Outgoing message);
 
-    TransportException unpublished(Outgoing message);
+    TransportException unpublishedFailure(Outgoing message);
   }
 
   PublishLane(TopicLane name, PublishQueue queue, long now) {
     this.name = name;
     this.queue = queue;
-    this.progressed = now;
+    this.lastProgressNanos = now;
   }
 
   TopicLane name() {
@@ -68,54 +68,56 @@ final class PublishLane {
   }
 
   /** Adds a send; false if this lane is retired or the queue is closed. */
-  synchronized boolean add(Publication publication) {
+  synchronized boolean tryAdd(Publication publication) {
     if (retired || queue.isClosed()) {
       return false;
     }
-    waiting.addLast(publication);
-    if (waiting.size() == 1) {
-      wake();
+    waitingSends.addLast(publication);
+    if (waitingSends.size() == 1) {
+      scheduleIfWaiting();
     }
     return true;
   }
 
   /** Schedules this lane on the publishing thread, if a send waits. */
-  synchronized void wake() {
-    if (!scheduled && !waiting.isEmpty()) {
+  synchronized void scheduleIfWaiting() {
+    if (!scheduled && !waitingSends.isEmpty()) {
       scheduled = true;
       queue.schedule(this);
     }
   }
 
-  /** Called when the publishing thread takes up this scheduled lane; returns {@link #first}. */
-  synchronized @Nullable Publication beginTurn() {
+  /**
+   * Called when the publishing thread takes up this scheduled lane; returns {@link #nextToWrite}.
+   */
+  synchronized @Nullable Publication beginPublishing() {
     scheduled = false;
-    return first();
+    return nextToWrite();
   }
 
   /** The send that is to be written next, or null. */
-  synchronized @Nullable Publication first() {
-    return reporting > 0 || lookingUp ? null : waiting.peekFirst();
+  synchronized @Nullable Publication nextToWrite() {
+    return reportingThreads > 0 || lookingUp ? null : waitingSends.peekFirst();
   }
 
   /** When the oldest send without a result was accepted, if there is one. */
-  synchronized OptionalLong oldest() {
+  synchronized OptionalLong oldestAcceptedNanos() {
     Publication inFlight = oldestInFlight();
-    Publication oldest = inFlight == null ? waiting.peekFirst() : inFlight;
-    return oldest == null ? OptionalLong.empty() : OptionalLong.of(oldest.came());
+    Publication oldest = inFlight == null ? waitingSends.peekFirst() : inFlight;
+    return oldest == null ? OptionalLong.empty() : OptionalLong.of(oldest.acceptedAtNanos());
   }
 
   private @Nullable Publication oldestInFlight() {
-    return channel == null ? null : channel.pending().oldest();
+    return channel == null ? null : channel.pendingConfirms().oldestAwaited();
   }
 
   /** Fails the first send, unless it has a result already. Those behind it continue. */
-  void refuse(Publication first, TransportException why) {
+  void refuseFirst(Publication first, TransportException why) {
     synchronized (this) {
-      if (waiting.peekFirst() != first) {
+      if (waitingSends.peekFirst() != first) {
         return;
       }
-      waiting.removeFirst();
+      waitingSends.removeFirst();
     }
     first.fail(why);
   }
@@ -127,15 +129,16 @@ final class PublishLane {
 
   synchronized void endLookUp() {
     lookingUp = false;
-    wake();
+    scheduleIfWaiting();
   }
 
   /** Fails the waiting sends that were accepted up to this time. */
-  void refuseUpTo(long moment, TransportException why) {
+  void refuseUpTo(long cutoffNanos, TransportException why) {
     List<Publication> refused = new ArrayList<>();
     synchronized (this) {
-      while (!waiting.isEmpty() && waiting.getFirst().came() - moment <= 0) {
-        refused.add(waiting.removeFirst());
+      while (!waitingSends.isEmpty()
+          && waitingSends.getFirst().acceptedAtNanos() - cutoffNanos <= 0) {
+        refused.add(waitingSends.removeFirst());
       }
     }
     refused.forEach(each -> each.fail(why));
@@ -146,30 +149,30 @@ final class PublishLane {
   }
 
   synchronized boolean needsChannel() {
-    return channel == null && !waiting.isEmpty();
+    return channel == null && !waitingSends.isEmpty();
   }
 
   /** Takes a channel without unanswered messages; false if the lane needs none. */
-  synchronized boolean attach(PublishChannel free) {
+  synchronized boolean tryAttach(PublishChannel free) {
     if (!needsChannel()) {
       return false;
     }
     channel = free;
-    fresh = true;
-    wake();
+    channelUnused = true;
+    scheduleIfWaiting();
     return true;
   }
 
   /** Gives up this channel for another lane; false if it is in use. */
-  synchronized boolean detach(PublishChannel wanted) {
+  synchronized boolean tryDetach(PublishChannel wanted) {
     if (channel != wanted) {
       return true;
     }
-    if (!wanted.pending().isEmpty() || (fresh && !waiting.isEmpty())) {
+    if (!wanted.pendingConfirms().isEmpty() || (channelUnused && !waitingSends.isEmpty())) {
       return false;
     }
     channel = null;
-    wake();
+    scheduleIfWaiting();
     return true;
   }
 
@@ -180,45 +183,48 @@ final class PublishLane {
    *     other messages in flight
    * @param draining whether other lanes wait for a channel
    */
-  synchronized boolean begin(
+  synchronized boolean tryBeginSend(
       Publication first, PublishChannel on, long sequence, boolean risky, boolean draining) {
-    if (channel != on || first() != first) {
-      wake();
+    if (channel != on || nextToWrite() != first) {
+      scheduleIfWaiting();
       return false;
     }
-    boolean single = risky || !accepted;
-    PendingConfirms pending = on.pending();
-    if (((single || alone) && pending.isAwaited()) || !pending.add(first, sequence, draining)) {
+    boolean single = risky || !brokerAccepts;
+    PendingConfirms pending = on.pendingConfirms();
+    if (((single || lastWrittenAlone) && pending.hasAwaitedSends())
+        || !pending.tryAdd(first, sequence, draining)) {
       return false;
     }
-    waiting.removeFirst();
-    alone = single;
-    fresh = false;
+    waitingSends.removeFirst();
+    lastWrittenAlone = single;
+    channelUnused = false;
     return true;
   }
 
-  /** Undoes {@link #begin} for a send of which no byte was written, unless it has a result. */
+  /**
+   * Undoes {@link #tryBeginSend} for a send of which no byte was written, unless it has a result.
+   */
   synchronized void withdraw(Publication last, PublishChannel on) {
-    if (channel == on && on.pending().withdraw()) {
-      waiting.addFirst(last);
+    if (channel == on && on.pendingConfirms().withdrawLast()) {
+      waitingSends.addFirst(last);
     }
   }
 
-  synchronized void returned(PublishChannel on, Address address, Returned why) {
+  synchronized void onReturned(PublishChannel on, Address address, Returned why) {
     if (channel == on) {
-      on.pending().returned(address, why);
+      on.pendingConfirms().markReturned(address, why);
     }
   }
 
   /** Removes and returns acknowledged messages, whose results the caller reports. */
-  synchronized List<Publication> acked(PublishChannel on, long number, boolean multiple) {
+  synchronized List<Publication> onAcked(PublishChannel on, long number, boolean multiple) {
     if (channel != on) {
       return List.of();
     }
-    List<Publication> answered = on.pending().answered(number, multiple);
-    accepted |= alone;
-    if (!on.pending().isFull()) {
-      wake();
+    List<Publication> answered = on.pendingConfirms().removeAnswered(number, multiple);
+    brokerAccepts |= lastWrittenAlone;
+    if (!on.pendingConfirms().isFull()) {
+      scheduleIfWaiting();
     }
     return answered;
   }
@@ -227,102 +233,111 @@ final class PublishLane {
    * Fails and returns messages that a queue refused. The waiting ones fail without being written,
    * since each would reach the other groups now, and again at its next attempt.
    */
-  List<Publication> nacked(PublishChannel on, long number, boolean multiple) {
+  List<Publication> onNacked(PublishChannel on, long number, boolean multiple) {
     List<Publication> refused;
     synchronized (this) {
       if (channel != on) {
         return List.of();
       }
-      refused = on.pending().answered(number, multiple);
-      hold();
+      refused = on.pendingConfirms().removeAnswered(number, multiple);
+      suspendWrites();
     }
-    report(refused, each -> RabbitVerdicts.nacked(each.message()));
+    reportFailures(refused, each -> RabbitVerdicts.nackFailure(each.message()));
     return refused;
   }
 
   /** Fails the sends in flight on a channel that has ended. Further calls have no effect. */
-  void ended(PublishChannel on, ShutdownSignalException reason) {
+  void onChannelEnded(PublishChannel on, ShutdownSignalException reason) {
     List<Publication> cut;
     synchronized (this) {
       if (channel != on) {
         return;
       }
       channel = null;
-      cut = on.pending().close();
-      hold();
+      cut = on.pendingConfirms().removeAll();
+      suspendWrites();
     }
     // The broker discards the message that it refuses and all later ones, so the last one is
     // certainly not stored.
-    report(
+    reportFailures(
         cut,
         each ->
-            on.pending().isLast(each)
-                    && RabbitVerdicts.names(reason, each.route().exchange(each.message()))
-                ? RabbitVerdicts.forbidden(each.message(), reason)
-                : RabbitVerdicts.cut(each.message(), reason));
+            on.pendingConfirms().isLast(each)
+                    && RabbitVerdicts.isCausedByExchange(
+                        reason, each.route().exchange(each.message()))
+                ? RabbitVerdicts.exchangeRefusedFailure(each.message(), reason)
+                : RabbitVerdicts.channelEndedFailure(each.message(), reason));
   }
 
   /**
    * Fails sends that have waited this long since the last answer to something ahead of them.
    *
-   * @param answered the lowest sequence that was answered since the last call
+   * @param lowestAnswered the lowest sequence that was answered since the last call
    */
-  void failLate(long now, long answered, long patience, Timeouts timeouts) {
+  void failOverdue(long now, long lowestAnswered, long timeoutNanos, Timeouts timeouts) {
     List<Publication> late;
     boolean written;
     synchronized (this) {
-      if (answered < position()) {
-        progressed = now;
+      if (lowestAnswered < progressSequence()) {
+        lastProgressNanos = now;
       }
-      OptionalLong oldest = oldest();
-      if (oldest.isEmpty() || now - progressed < patience || now - oldest.getAsLong() < patience) {
+      OptionalLong oldest = oldestAcceptedNanos();
+      if (oldest.isEmpty()
+          || now - lastProgressNanos < timeoutNanos
+          || now - oldest.getAsLong() < timeoutNanos) {
         return;
       }
       PublishChannel on = channel;
-      written = on != null && on.pending().isAwaited();
+      written = on != null && on.pendingConfirms().hasAwaitedSends();
       if (on != null && written) {
-        late = on.pending().removeLate(each -> now - each.came() >= patience);
+        late =
+            on.pendingConfirms()
+                .removeOverdue(each -> now - each.acceptedAtNanos() >= timeoutNanos);
       } else {
         late = new ArrayList<>();
-        while (!waiting.isEmpty() && now - waiting.getFirst().came() >= patience) {
-          late.add(waiting.removeFirst());
+        while (!waitingSends.isEmpty()
+            && now - waitingSends.getFirst().acceptedAtNanos() >= timeoutNanos) {
+          late.add(waitingSends.removeFirst());
         }
       }
-      hold();
+      suspendWrites();
     }
-    report(
+    reportFailures(
         late,
         each ->
-            written ? timeouts.unanswered(each.message()) : timeouts.unpublished(each.message()));
+            written
+                ? timeouts.unansweredFailure(each.message())
+                : timeouts.unpublishedFailure(each.message()));
   }
 
   /** Answers to lower sequences than this are progress for this lane. */
-  private long position() {
+  private long progressSequence() {
     Publication inFlight = oldestInFlight();
     if (inFlight != null) {
-      return inFlight.sequence();
+      return inFlight.writeSequence();
     }
-    if (channel != null && channel.pending().isFull()) {
-      return channel.pending().lastSequence() + 1;
+    if (channel != null && channel.pendingConfirms().isFull()) {
+      return channel.pendingConfirms().lastSequence() + 1;
     }
     return lookingUp ? Long.MIN_VALUE : Long.MAX_VALUE;
   }
 
   /**
    * Stops the lane's writes while failures are reported. Called with the lock held, before {@link
-   * #report}.
+   * #reportFailures}.
    */
-  private void hold() {
-    reporting++;
-    accepted = false;
-    alone = false;
+  private void suspendWrites() {
+    reportingThreads++;
+    brokerAccepts = false;
+    lastWrittenAlone = false;
   }
 
   /**
    * Reports failures, and then fails the sends behind them, including those that are added
    * meanwhile. That ends, because a caller that receives a failure holds back later messages.
    */
-  private void report(List<Publication> failed, Function<Publication, TransportException> why) {
+  private void reportFailures(
+      List<Publication> failed, Function<Publication, TransportException> why) {
     boolean repeated = false;
     try {
       for (Publication each : failed) {
@@ -331,33 +346,33 @@ final class PublishLane {
         each.fail(failure);
       }
     } finally {
-      for (List<Publication> behind = release(repeated);
+      for (List<Publication> behind = drainWaitingOrResume(repeated);
           !behind.isEmpty();
-          behind = release(true)) {
-        behind.forEach(each -> each.fail(queue.behind(each.message())));
+          behind = drainWaitingOrResume(true)) {
+        behind.forEach(each -> each.fail(queue.behindFailedSendFailure(each.message())));
       }
     }
   }
 
   /** Returns the waiting sends if they have to fail, and resumes the writes if there are none. */
-  private synchronized List<Publication> release(boolean failWaiting) {
+  private synchronized List<Publication> drainWaitingOrResume(boolean failWaiting) {
     List<Publication> behind = failWaiting ? removeWaiting() : List.of();
     if (behind.isEmpty()) {
-      reporting--;
-      wake();
+      reportingThreads--;
+      scheduleIfWaiting();
     }
     return behind;
   }
 
   synchronized List<Publication> removeWaiting() {
-    List<Publication> all = new ArrayList<>(waiting);
-    waiting.clear();
+    List<Publication> all = new ArrayList<>(waitingSends);
+    waitingSends.clear();
     return all;
   }
 
   /** Ends this lane if it holds nothing, and returns whether it did. */
-  synchronized boolean retire() {
-    retired = channel == null && waiting.isEmpty() && reporting == 0 && !lookingUp;
+  synchronized boolean retireIfIdle() {
+    retired = channel == null && waitingSends.isEmpty() && reportingThreads == 0 && !lookingUp;
     if (retired && scheduled) {
       queue.unschedule(this);
     }

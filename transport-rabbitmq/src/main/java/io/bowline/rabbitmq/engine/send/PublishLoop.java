@@ -34,77 +34,79 @@ import org.slf4j.LoggerFactory;
  */
 final class PublishLoop implements PublishChannels.Events {
   private static final Logger log = LoggerFactory.getLogger(PublishLoop.class);
-  private static final Duration RETRY = Duration.ofMillis(200);
-  private static final Duration IDLE = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+  private static final Duration THREAD_IDLE_TIMEOUT = Duration.ofSeconds(1);
 
   /** How often lanes without a channel look for one that has become free. */
-  private static final Duration RECHECK = Duration.ofMillis(10);
+  private static final Duration FREE_CHANNEL_CHECK_INTERVAL = Duration.ofMillis(10);
 
   /**
    * The most messages of one write to the socket. Longer runs save little, and the first message
    * waits until the last one is written.
    */
-  private static final int LONGEST_RUN = 64;
+  private static final int MAX_MESSAGES_PER_WRITE = 64;
 
   /** The most channels that are being opened at a time; each takes a round trip. */
-  private static final int OPENERS = 16;
+  private static final int MAX_CONCURRENT_OPENS = 16;
 
   /** The most lanes of dead letters whose queues are looked for at a time. */
-  private static final int LETTER_LOOKS = 4;
+  private static final int MAX_CONCURRENT_QUEUE_CHECKS = 4;
 
-  private final SupervisedConnection publishing;
+  private final SupervisedConnection publishingConnection;
   private final RabbitTopics topics;
   private final RabbitLetters letters;
   private final RabbitSettings settings;
   private final PublishQueue queue;
   private final WriteProgress progress;
-  private final WriteWatch watch;
+  private final WriteWatch writeWatch;
   private final Refusals refusals = new Refusals();
   private final OncePerMinute warnings = new OncePerMinute();
-  private final ExecutorService openers = Threads.pool("bowline-rabbitmq-open", OPENERS, IDLE);
-  private final ExecutorService lookups = Threads.pool("bowline-rabbitmq-lookup", 1, IDLE);
-  private final ExecutorService letterLooks =
-      Threads.pool("bowline-rabbitmq-letters", LETTER_LOOKS, IDLE);
+  private final ExecutorService openExecutor =
+      Threads.newPool("bowline-rabbitmq-open", MAX_CONCURRENT_OPENS, THREAD_IDLE_TIMEOUT);
+  private final ExecutorService lookupExecutor =
+      Threads.newPool("bowline-rabbitmq-lookup", 1, THREAD_IDLE_TIMEOUT);
+  private final ExecutorService queueCheckExecutor =
+      Threads.newPool("bowline-rabbitmq-letters", MAX_CONCURRENT_QUEUE_CHECKS, THREAD_IDLE_TIMEOUT);
   private volatile @Nullable PublishChannels channels;
 
   PublishLoop(
-      SupervisedConnection publishing,
+      SupervisedConnection publishingConnection,
       RabbitTopics topics,
       RabbitLetters letters,
       RabbitSettings settings,
       PublishQueue queue,
       WriteProgress progress,
-      WriteWatch watch) {
-    this.publishing = publishing;
+      WriteWatch writeWatch) {
+    this.publishingConnection = publishingConnection;
     this.topics = topics;
     this.letters = letters;
     this.settings = settings;
     this.queue = queue;
     this.progress = progress;
-    this.watch = watch;
+    this.writeWatch = writeWatch;
   }
 
   /** Publishes until the queue is closed. */
   void run() {
-    while (queue.await(isChannelWanted() ? RECHECK : null)) {
+    while (queue.awaitWork(isChannelWanted() ? FREE_CHANNEL_CHECK_INTERVAL : null)) {
       try {
-        publishSome();
+        publishBatch();
       } catch (IOException e) {
-        cut(e);
+        cutConnection(e);
       } catch (RuntimeException | Error e) {
         log.error("Publishing to {} failed; closing the connection", settings.hostNames(), e);
-        cut(e);
-        publishing.awaitChange(RETRY);
+        cutConnection(e);
+        publishingConnection.awaitChange(RETRY_DELAY);
       }
     }
-    openers.shutdownNow();
-    lookups.shutdownNow();
-    letterLooks.shutdownNow();
+    openExecutor.shutdownNow();
+    lookupExecutor.shutdownNow();
+    queueCheckExecutor.shutdownNow();
   }
 
   private boolean isChannelWanted() {
     PublishChannels current = channels;
-    return current != null && current.isWanted();
+    return current != null && current.hasWaitingLanes();
   }
 
   /** Whether the connection that this thread writes to is open. */
@@ -114,109 +116,112 @@ final class PublishLoop implements PublishChannels.Events {
   }
 
   /** Ends the connection, on which a part of a message may have been written. */
-  void cut(Throwable why) {
+  void cutConnection(Throwable why) {
     PublishChannels broken = channels;
     if (broken != null) {
-      publishing.cut(broken.socket(), RabbitVerdicts.describe(why));
-      broken.giveUp(why);
+      publishingConnection.cutConnection(broken.openConnection(), RabbitVerdicts.describe(why));
+      broken.abandonChannels(why);
     }
   }
 
   /** Replaces a connection whose channels the consumers need. */
-  void keepBudget() {
+  void enforceChannelBudget() {
     PublishChannels current = channels;
     if (current != null && current.isOpen() && current.isOverBudget()) {
-      cut(new ClosedHereException("it has more channels than RabbitMQ's limit leaves for it"));
+      cutConnection(
+          new ClosedHereException("it has more channels than RabbitMQ's limit leaves for it"));
     }
   }
 
-  void giveUp(Throwable why) {
+  void failSendsInFlight(Throwable why) {
     PublishChannels last = channels;
     if (last != null) {
-      last.giveUp(why);
+      last.abandonChannels(why);
     }
   }
 
   /**
    * Writes one batch of messages, or waits a moment for a connection or for the end of an alarm.
    */
-  private void publishSome() throws IOException {
-    if (publishing.blocked() != null) {
-      publishing.awaitChange(RETRY);
+  private void publishBatch() throws IOException {
+    if (publishingConnection.blockedReason() != null) {
+      publishingConnection.awaitChange(RETRY_DELAY);
       return;
     }
     PublishChannels open = openChannels();
     if (open == null) {
       return;
     }
-    open.assign();
-    publishing.writes().begin();
-    watch.begin(System.nanoTime());
+    open.assignChannels();
+    publishingConnection.writeBatch().begin();
+    writeWatch.beginWrite(System.nanoTime());
     try {
-      int left = LONGEST_RUN;
+      int left = MAX_MESSAGES_PER_WRITE;
       while (left > 0) {
-        PublishLane lane = queue.next();
+        PublishLane lane = queue.pollScheduledLane();
         if (lane == null) {
           break;
         }
-        left -= Math.max(1, turn(lane, open, left));
+        left -= Math.max(1, publishLane(lane, open, left));
       }
     } finally {
       try {
-        publishing.writes().end();
+        publishingConnection.writeBatch().end();
       } finally {
-        watch.end();
+        writeWatch.endWrite();
       }
     }
   }
 
   /** Publishes or refuses the first sends of a lane, and returns how many. */
-  private int turn(PublishLane lane, PublishChannels open, int most) throws IOException {
-    Publication first = lane.beginTurn();
+  private int publishLane(PublishLane lane, PublishChannels open, int maxMessages)
+      throws IOException {
+    Publication first = lane.beginPublishing();
     if (first == null) {
       return 0;
     }
-    Topic topic = topics.known(lane.name().topic());
+    Topic topic = topics.cachedTopic(lane.name().topic());
     if (topic == null) {
       lane.beginLookUp();
-      lookups.execute(() -> lookUp(lane, topics::find));
+      lookupExecutor.execute(() -> lookUp(lane, topics::findTopic));
       return 0;
     }
-    ExchangeType type = topics.knownType(lane.name().topic());
+    ExchangeType type = topics.cachedExchangeType(lane.name().topic());
     PublishChannel channel = lane.channel();
     int done = 0;
-    for (; first != null; first = lane.first()) {
-      if (done == most
-          || publishing.blocked() != null
+    for (; first != null; first = lane.nextToWrite()) {
+      if (done == maxMessages
+          || publishingConnection.blockedReason() != null
           || !open.isOpen()
           || (channel != null && !channel.checkOpen())) {
-        lane.wake();
+        lane.scheduleIfWaiting();
         break;
       }
-      if (type == null && Route.needsType(first.message(), topic)) {
+      if (type == null && Route.needsExchangeType(first.message(), topic)) {
         lane.beginLookUp();
-        lookups.execute(() -> lookUp(lane, this::findType));
+        lookupExecutor.execute(() -> lookUp(lane, this::findType));
         break;
       }
-      if (letters.needsLook(first)) {
+      if (letters.needsQueueCheck(first)) {
         Publication letter = first;
         lane.beginLookUp();
-        letterLooks.execute(() -> lookUp(lane, name -> letters.look(letter)));
+        queueCheckExecutor.execute(() -> lookUp(lane, name -> letters.checkReplayQueue(letter)));
         break;
       }
-      first.route(letters.route(first.message(), topic, type));
-      TransportException refusal = refusal(first, topic, open);
+      first.setRoute(letters.chooseRoute(first.message(), topic, type));
+      TransportException refusal = findRefusal(first, topic, open);
       if (refusal != null) {
-        lane.refuse(first, refusal);
+        lane.refuseFirst(first, refusal);
       } else if (channel == null) {
-        open.request(lane);
+        open.requestChannel(lane);
         break;
       } else {
         long sequence = progress.lastSequence() + 1;
-        if (!lane.begin(first, channel, sequence, open.isRisky(first), open.isScarce())) {
+        if (!lane.tryBeginSend(
+            first, channel, sequence, open.mayBeTooLarge(first), open.areChannelsScarce())) {
           break;
         }
-        progress.begun(sequence);
+        progress.onWriteBegun(sequence);
         channel.publish(lane, first);
       }
       done++;
@@ -225,8 +230,8 @@ final class PublishLoop implements PublishChannels.Events {
   }
 
   private void findType(String topic) {
-    if (topics.knownType(topic) == null) {
-      topics.findType(topic);
+    if (topics.cachedExchangeType(topic) == null) {
+      topics.loadExchangeType(topic);
     }
   }
 
@@ -241,42 +246,43 @@ final class PublishLoop implements PublishChannels.Events {
         lane.refuseUpTo(asked, failure);
       } else {
         log.debug("Cannot look up topic {}", lane.name().topic(), e);
-        publishing.awaitChange(RETRY);
+        publishingConnection.awaitChange(RETRY_DELAY);
       }
     } finally {
       lane.endLookUp();
     }
   }
 
-  private @Nullable TransportException refusal(
+  private @Nullable TransportException findRefusal(
       Publication publication, Topic topic, PublishChannels open) {
     Outgoing message = publication.message();
     if (publication.isWithdrawn()) {
-      return RabbitVerdicts.failed(
+      return RabbitVerdicts.sendFailure(
           VerdictRule.UNPUBLISHED,
           message,
           "was withdrawn by its relay",
           "leave it to the next relay");
     }
-    String objection = publication.route().objection(topic);
+    String objection = publication.route().refusalReason(topic);
     if (objection != null) {
-      return RabbitVerdicts.failed(VerdictRule.NOT_ALLOWED, message, objection, "choose another");
+      return RabbitVerdicts.sendFailure(
+          VerdictRule.NOT_ALLOWED, message, objection, "choose another");
     }
-    String place = publication.route().toQueue() ? null : Route.namedReplay(message);
+    String place = publication.route().toQueue() ? null : Route.namedQueueReplayKey(message);
     if (place != null) {
-      return RabbitVerdicts.failed(
+      return RabbitVerdicts.sendFailure(
           VerdictRule.NOT_ALLOWED,
           message,
           "is the replay of a message that an existing queue got from another exchange",
           "add queue.%s=QUEUE to the address, as for its consumers"
-              .formatted(UserText.escaped(place)));
+              .formatted(UserText.escape(place)));
     }
-    if (message.body().length > open.largestBody()) {
-      return RabbitVerdicts.tooLarge(message, open.largestBody());
+    if (message.body().length > open.maxBodyBytes()) {
+      return RabbitVerdicts.tooLargeFailure(message, open.maxBodyBytes());
     }
-    String before = refusals.answer(publication.route().exchange(message));
+    String before = refusals.recentRefusal(publication.route().exchange(message));
     if (before != null) {
-      return RabbitVerdicts.failed(
+      return RabbitVerdicts.sendFailure(
           VerdictRule.REFUSED_BEFORE,
           message,
           "was not sent: " + before,
@@ -285,7 +291,7 @@ final class PublishLoop implements PublishChannels.Events {
     int lanes = topic.lanes();
     return message.lane() >= 0 && message.lane() < lanes
         ? null
-        : RabbitVerdicts.failed(
+        : RabbitVerdicts.sendFailure(
             VerdictRule.NO_TOPIC,
             message,
             "names a lane that is not one of " + lanes,
@@ -297,51 +303,55 @@ final class PublishLoop implements PublishChannels.Events {
     if (last != null && last.isOpen()) {
       return last;
     }
-    OpenConnection connection = publishing.awaitOpen(RETRY).isEmpty() ? null : publishing.latest();
+    OpenConnection connection =
+        publishingConnection.awaitOpen(RETRY_DELAY).isEmpty()
+            ? null
+            : publishingConnection.latestConnection();
     if (connection == null) {
       return null;
     }
     if (last != null) {
-      if (last.socket().equals(connection)) { // the connection is being cut
-        publishing.awaitChange(RETRY);
+      if (last.openConnection().equals(connection)) { // the connection is being cut
+        publishingConnection.awaitChange(RETRY_DELAY);
         return null;
       }
-      last.leave();
+      last.handOverLanes();
     }
     PublishChannels next =
-        new PublishChannels(connection, settings, publishing.budget(), progress, openers, this);
+        new PublishChannels(
+            connection, settings, publishingConnection.budget(), progress, openExecutor, this);
     channels = next;
     return next;
   }
 
   @Override
-  public void opened() {
+  public void onChannelOpened() {
     queue.signal();
   }
 
   @Override
-  public void cannotOpen(Exception why) {
+  public void onOpenFailed(Exception why) {
     if (warnings.allows("channel")) {
       log.warn(
           "Cannot open a channel for publishing on {}, retrying: {}",
           settings.hostNames(),
           RabbitVerdicts.describe(why));
     }
-    publishing.awaitChange(RETRY);
+    publishingConnection.awaitChange(RETRY_DELAY);
   }
 
   @Override
-  public void ended(String topic, ShutdownSignalException reason) {
-    int code = RabbitVerdicts.code(reason).orElse(0);
+  public void onChannelEnded(String topic, ShutdownSignalException reason) {
+    int code = RabbitVerdicts.replyCode(reason).orElse(0);
     String exchange =
-        RabbitVerdicts.names(reason, RabbitNames.DEFAULT_EXCHANGE)
+        RabbitVerdicts.isCausedByExchange(reason, RabbitNames.DEFAULT_EXCHANGE)
             ? RabbitNames.DEFAULT_EXCHANGE
             : topic;
-    if (RabbitVerdicts.names(reason, exchange)) {
+    if (RabbitVerdicts.isCausedByExchange(reason, exchange)) {
       if (code == AMQP.ACCESS_REFUSED) {
-        refusals.note(exchange, RabbitVerdicts.describe(reason), System.nanoTime());
+        refusals.recordRefusal(exchange, RabbitVerdicts.describe(reason), System.nanoTime());
       } else {
-        topics.forget(topic);
+        topics.evictFromCache(topic);
       }
     }
     if (code != 0 && code != AMQP.REPLY_SUCCESS && warnings.allows("ended " + code)) {

@@ -27,27 +27,29 @@ final class PublishQueue {
   private final Map<TopicLane, PublishLane> lanes = new ConcurrentHashMap<>();
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private final Deque<PublishLane> scheduled = new ArrayDeque<>();
-  private final Supplier<String> trouble;
+  private final Deque<PublishLane> scheduledLanes = new ArrayDeque<>();
+  private final Supplier<String> waitReason;
   private boolean signalled;
   private volatile boolean closed;
 
   /**
-   * @param trouble why sends wait, for error messages
+   * @param waitReason why sends wait, for error messages
    */
-  PublishQueue(Supplier<String> trouble) {
-    this.trouble = trouble;
+  PublishQueue(Supplier<String> waitReason) {
+    this.waitReason = waitReason;
   }
 
   /** Adds a send to its lane; false after closing. */
-  boolean add(Publication publication) {
+  boolean tryAdd(Publication publication) {
     TopicLane name = TopicLane.of(publication.message());
     while (!closed) {
       PublishLane lane = lanes.get(name);
       if (lane == null) {
-        lane = lanes.computeIfAbsent(name, key -> new PublishLane(key, this, publication.came()));
+        lane =
+            lanes.computeIfAbsent(
+                name, key -> new PublishLane(key, this, publication.acceptedAtNanos()));
       }
-      if (lane.add(publication)) {
+      if (lane.tryAdd(publication)) {
         return true;
       }
       if (!closed) {
@@ -58,15 +60,15 @@ final class PublishQueue {
   }
 
   /** When the oldest send without a result was accepted in the lane of this message. */
-  OptionalLong oldest(Outgoing message) {
+  OptionalLong oldestAcceptedNanos(Outgoing message) {
     PublishLane lane = lanes.get(TopicLane.of(message));
-    return lane == null ? OptionalLong.empty() : lane.oldest();
+    return lane == null ? OptionalLong.empty() : lane.oldestAcceptedNanos();
   }
 
   void schedule(PublishLane lane) {
     lock.lock();
     try {
-      scheduled.addLast(lane);
+      scheduledLanes.addLast(lane);
       changed.signal();
     } finally {
       lock.unlock();
@@ -76,13 +78,13 @@ final class PublishQueue {
   void unschedule(PublishLane lane) {
     lock.lock();
     try {
-      scheduled.remove(lane);
+      scheduledLanes.remove(lane);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Ends the present or next {@link #await}. */
+  /** Ends the present or next {@link #awaitWork}. */
   void signal() {
     lock.lock();
     try {
@@ -96,14 +98,14 @@ final class PublishQueue {
   /**
    * Waits until a lane is scheduled; false once this is closed.
    *
-   * @param longest null for no limit
+   * @param timeout null for no limit
    */
-  boolean await(@Nullable Duration longest) {
+  boolean awaitWork(@Nullable Duration timeout) {
     lock.lock();
     try {
-      long left = longest == null ? Long.MAX_VALUE : longest.toNanos();
-      while (scheduled.isEmpty() && !signalled && !closed && left > 0) {
-        if (longest == null) {
+      long left = timeout == null ? Long.MAX_VALUE : timeout.toNanos();
+      while (scheduledLanes.isEmpty() && !signalled && !closed && left > 0) {
+        if (timeout == null) {
           changed.await();
         } else {
           left = changed.awaitNanos(left);
@@ -120,24 +122,24 @@ final class PublishQueue {
   }
 
   /** Removes the next scheduled lane; null if there is none. */
-  @Nullable PublishLane next() {
+  @Nullable PublishLane pollScheduledLane() {
     lock.lock();
     try {
-      return scheduled.pollFirst();
+      return scheduledLanes.pollFirst();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Calls {@link PublishLane#failLate} on all lanes, and removes those that hold nothing. */
-  void failLate(long now, long answered, long patience, Timeouts timeouts) {
-    lanes.values().forEach(lane -> lane.failLate(now, answered, patience, timeouts));
-    lanes.values().removeIf(PublishLane::retire);
+  /** Calls {@link PublishLane#failOverdue} on all lanes, and removes those that hold nothing. */
+  void failOverdue(long now, long lowestAnswered, long timeoutNanos, Timeouts timeouts) {
+    lanes.values().forEach(lane -> lane.failOverdue(now, lowestAnswered, timeoutNanos, timeouts));
+    lanes.values().removeIf(PublishLane::retireIfIdle);
   }
 
   /** The failure of a send that waited behind a failed one. */
-  TransportException behind(Outgoing message) {
-    return RabbitVerdicts.behind(message, trouble.get());
+  TransportException behindFailedSendFailure(Outgoing message) {
+    return RabbitVerdicts.behindFailedSendFailure(message, waitReason.get());
   }
 
   boolean isClosed() {

@@ -31,8 +31,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A letter is copied to the replay queues of all groups, and each replay removes the letters of
  * the others. That needs evidence of their own copy. So the queue is looked for before a letter is
- * published, and the header {@link #KEPT} records that it was there. A letter without the header is
- * removed only if its group's queues are not {@linkplain GroupQueues#isLate late}.
+ * published, and the header {@link #KEPT_FOR_HEADER} records that it was there. A letter without
+ * the header is removed only if its group's queues are not {@linkplain
+ * GroupQueues#mayHaveMissedLetters late}.
  */
 public final class RabbitLetters implements LetterQueues {
   private static final Logger log = LoggerFactory.getLogger(RabbitLetters.class);
@@ -41,33 +42,33 @@ public final class RabbitLetters implements LetterQueues {
    * Marks a dead letter whose replay queue was verified. Its value names topic and group, since
    * further copies of the letter keep the header.
    */
-  static final String KEPT = DeadLetterHeaders.PREFIX + "kept-for";
+  static final String KEPT_FOR_HEADER = DeadLetterHeaders.PREFIX + "kept-for";
 
   /** The most groups about which one replay remembers the broker's answer. */
-  private static final int MOST_GROUPS = 1_000;
+  private static final int MAX_CACHED_GROUPS = 1_000;
 
   private final RabbitTopics topics;
   private final GroupQueues groups;
   private final QueueMapping mapping;
-  private final ReplayRoutes replays;
+  private final ReplayRoutes replayRoutes;
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** The last check of the replay queues of each group whose letters this transport sends. */
-  private final Map<TopicGroup, Look> looks = new ConcurrentHashMap<>();
+  private final Map<TopicGroup, Look> lastQueueChecks = new ConcurrentHashMap<>();
 
   /**
    * One check of a group's replay queues.
    *
-   * @param began by {@link System#nanoTime}
-   * @param found false if the queues could not be verified
+   * @param startedAtNanos by {@link System#nanoTime}
+   * @param verified false if the queues could not be verified
    */
-  private record Look(long began, boolean found) {}
+  private record Look(long startedAtNanos, boolean verified) {}
 
   public RabbitLetters(RabbitTopics topics, GroupQueues groups, QueueMapping mapping) {
     this.topics = topics;
     this.groups = groups;
     this.mapping = mapping;
-    this.replays = new ReplayRoutes(topics, groups, mapping);
+    this.replayRoutes = new ReplayRoutes(topics, groups, mapping);
   }
 
   @Override
@@ -75,50 +76,50 @@ public final class RabbitLetters implements LetterQueues {
     TopicGroup owner = new TopicGroup(topic, group);
     String named = namedQueue(owner);
     if (named == null) {
-      look(owner, true);
+      ensureReplayQueues(owner, true);
     } else {
-      topics.ask("look for queue " + named, new NamedQueue(named)::require);
+      topics.withChannel("look for queue " + named, new NamedQueue(named)::requireExists);
     }
   }
 
   /** The existing queue from which the group's letters are replayed, if the address names one. */
   private @Nullable String namedQueue(TopicGroup owner) {
-    String named = mapping.at(owner.replay().toString());
-    return named == null ? mapping.at(owner.topic()) : named;
+    String named = mapping.queueOfKey(owner.replayGroup().toString());
+    return named == null ? mapping.queueOfKey(owner.topic()) : named;
   }
 
   /** Whether a send is a dead letter that was accepted after the last check of its replay queue. */
-  boolean needsLook(Publication publication) {
-    TopicGroup owner = owner(publication.message());
-    Look last = owner == null ? null : looks.get(owner);
-    return last != null && publication.came() - last.began > 0;
+  boolean needsQueueCheck(Publication publication) {
+    TopicGroup owner = owningGroup(publication.message());
+    Look last = owner == null ? null : lastQueueChecks.get(owner);
+    return last != null && publication.acceptedAtNanos() - last.startedAtNanos > 0;
   }
 
   /**
    * Checks the replay queue of a dead letter, and recreates it if it is missing. One check serves
    * all letters that wait.
    */
-  void look(Publication publication) {
-    if (needsLook(publication)) {
-      look(Objects.requireNonNull(owner(publication.message())), false);
+  void checkReplayQueue(Publication publication) {
+    if (needsQueueCheck(publication)) {
+      ensureReplayQueues(Objects.requireNonNull(owningGroup(publication.message())), false);
     }
   }
 
   /**
    * @param first whether existing queues are bound too, since their creator may not have finished
    */
-  private void look(TopicGroup owner, boolean first) {
+  private void ensureReplayQueues(TopicGroup owner, boolean first) {
     long began = System.nanoTime();
-    Topic topic = topics.find(owner.topic());
-    String reader = owner.replay().group();
-    RabbitNames.check(owner.topic(), reader);
+    Topic topic = topics.findTopic(owner.topic());
+    String reader = owner.replayGroup().group();
+    RabbitNames.requireValidNames(owner.topic(), reader);
     boolean missing = false;
     boolean found = false;
     try {
-      missing = !groups.missing(owner.topic(), reader, topic.lanes()).isEmpty();
+      missing = !groups.findMissingLanes(owner.topic(), reader, topic.lanes()).isEmpty();
       found = !missing;
-      if (missing || (first && !looks.containsKey(owner))) {
-        groups.ensure(owner.topic(), reader, topic, GroupQueues.Keys.LANE);
+      if (missing || (first && !lastQueueChecks.containsKey(owner))) {
+        groups.ensureQueues(owner.topic(), reader, topic, GroupQueues.Keys.LANE);
         groups.watchForDeletion(owner.topic(), reader); // also if an earlier version made them
         found = true;
       }
@@ -127,22 +128,24 @@ public final class RabbitLetters implements LetterQueues {
         throw failure;
       }
       // A foreign exchange may well have a queue of its owner for the letters.
-      if (missing && topic.ours()) {
-        throw noQueue(owner, failure);
+      if (missing && topic.createdByBowline()) {
+        throw missingQueueFailure(owner, failure);
       }
       if (!found) {
         warnUnverified(owner, failure);
       }
     }
-    looks.put(owner, new Look(began, found));
+    lastQueueChecks.put(owner, new Look(began, found));
   }
 
-  private static TransportException noQueue(TopicGroup owner, TransportException failure) {
+  private static TransportException missingQueueFailure(
+      TopicGroup owner, TransportException failure) {
     return new TransportException(
         Verdict.REFUSED,
         ("Topic %s has no queue for group %s, so the dead letters of %s could not be replayed."
                 + " Create it by ensure of topic %1$s with group %2$s, or allow this user to: %s")
-            .formatted(owner.topic(), owner.replay().group(), owner.group(), failure.getMessage()),
+            .formatted(
+                owner.topic(), owner.replayGroup().group(), owner.group(), failure.getMessage()),
         failure);
   }
 
@@ -152,36 +155,37 @@ public final class RabbitLetters implements LetterQueues {
           "Cannot verify that topic {} has a queue for group {}, from which the dead letters of {}"
               + " are replayed. They are sent to the queues that it has: {}",
           owner.topic(),
-          owner.replay().group(),
+          owner.replayGroup().group(),
           owner.group(),
           failure.getMessage());
     }
   }
 
-  private @Nullable TopicGroup owner(Outgoing message) {
-    String group = looks.isEmpty() ? null : message.headers().get(DeadLetterHeaders.GROUP);
+  private @Nullable TopicGroup owningGroup(Outgoing message) {
+    String group =
+        lastQueueChecks.isEmpty() ? null : message.headers().get(DeadLetterHeaders.GROUP);
     return group == null ? null : new TopicGroup(message.topic(), group);
   }
 
   /** The route of any message, with what dead letters and replays need. Does not wait. */
-  Route route(Outgoing message, Topic topic, @Nullable ExchangeType type) {
+  Route chooseRoute(Outgoing message, Topic topic, @Nullable ExchangeType type) {
     Route usual = Route.of(message, topic, type, mapping);
-    TopicGroup owner = owner(message);
-    Look last = owner == null ? null : looks.get(owner);
-    return last != null && last.found
-        ? usual.keptFor(String.valueOf(owner))
-        : replays.route(message, topic, usual);
+    TopicGroup owner = owningGroup(message);
+    Look last = owner == null ? null : lastQueueChecks.get(owner);
+    return last != null && last.verified
+        ? usual.withKeptFor(String.valueOf(owner))
+        : replayRoutes.chooseRoute(message, topic, usual);
   }
 
   @Override
   public void routeReplays(String topic, String group) {
-    replays.prepare(new TopicGroup(topic, group));
+    replayRoutes.prepareRoute(new TopicGroup(topic, group));
   }
 
   @Override
   public Predicate<Received> lastCopies(String topic, String group) {
     String read = namedQueue(new TopicGroup(topic, group));
-    Map<TopicGroup, Boolean> lacking = new BoundedMap<>(MOST_GROUPS);
+    Map<TopicGroup, Boolean> lacking = new BoundedMap<>(MAX_CACHED_GROUPS);
     return letter -> {
       TopicGroup owner =
           new TopicGroup(topic, letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group));
@@ -195,10 +199,10 @@ public final class RabbitLetters implements LetterQueues {
   }
 
   private static boolean hasOwnCopy(Received letter, TopicGroup owner) {
-    return owner.toString().equals(letter.headers().get(KEPT))
+    return owner.toString().equals(letter.headers().get(KEPT_FOR_HEADER))
         || letter
             .stamp()
-            .filter(stamp -> stamp.source().equals(owner.replay().group()))
+            .filter(stamp -> stamp.source().equals(owner.replayGroup().group()))
             .isPresent();
   }
 
@@ -206,20 +210,20 @@ public final class RabbitLetters implements LetterQueues {
    * @param shared whether the letters are read from a named queue, which the owner may use too
    */
   private boolean mayLackLetters(TopicGroup owner, boolean shared) {
-    int lanes = topics.find(owner.topic()).lanes();
-    String reader = owner.replay().group();
-    if (!RabbitNames.fits(RabbitNames.members(owner.topic(), reader))
-        || (shared && !groups.missing(owner.topic(), reader, lanes).isEmpty())) {
+    int lanes = topics.findTopic(owner.topic()).lanes();
+    String reader = owner.replayGroup().group();
+    if (!RabbitNames.isShortEnough(RabbitNames.membersQueue(owner.topic(), reader))
+        || (shared && !groups.findMissingLanes(owner.topic(), reader, lanes).isEmpty())) {
       return true;
     }
-    boolean late = groups.isLate(owner.topic(), reader, lanes);
+    boolean late = groups.mayHaveMissedLetters(owner.topic(), reader, lanes);
     if (late) {
       log.warn(
           "Topic {} has dead letters of group {} that may be older than the queue of its replay."
               + " They are copied to that queue, which may then have some of them twice",
           owner.topic(),
-          UserText.escaped(owner.group()));
-      look(owner, true);
+          UserText.escape(owner.group()));
+      ensureReplayQueues(owner, true);
     }
     return late;
   }

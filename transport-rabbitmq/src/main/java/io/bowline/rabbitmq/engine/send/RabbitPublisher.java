@@ -28,50 +28,54 @@ import org.jspecify.annotations.Nullable;
  * progress. Thread-safe.
  */
 public final class RabbitPublisher implements PublishLane.Timeouts {
-  private static final Duration TICK = Duration.ofMillis(25);
+  private static final Duration DEADLINE_CHECK_INTERVAL = Duration.ofMillis(25);
 
   /** How long a write may continue after its connection has ended. */
-  private static final long AFTER_THE_END = Duration.ofSeconds(1).toNanos();
+  private static final long WRITE_GRACE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final SupervisedConnection publishing;
+  private final SupervisedConnection publishingConnection;
   private final RabbitSettings settings;
-  private final long patience;
+  private final long sendTimeoutNanos;
   private final Outstanding outstanding;
-  private final long writeTimeout;
-  private final int largestBody;
+  private final long writeTimeoutNanos;
+  private final int maxBodyBytes;
   private final PublishQueue queue;
   private final WriteProgress progress = new WriteProgress();
-  private final WriteWatch watch = new WriteWatch();
+  private final WriteWatch writeWatch = new WriteWatch();
   private final PublishLoop loop;
   private final Thread thread;
   private final ScheduledExecutorService timer;
   private volatile boolean closed;
 
   public RabbitPublisher(
-      SupervisedConnection publishing,
+      SupervisedConnection publishingConnection,
       RabbitTopics topics,
       RabbitLetters letters,
       RabbitSettings settings) {
-    this.publishing = publishing;
+    this.publishingConnection = publishingConnection;
     this.settings = settings;
     // Sends time out one check interval early, so that the result is there when the confirm
     // timeout ends.
     Duration longest = settings.confirmTimeout();
-    this.patience = Math.max(longest.toNanos() / 2, longest.minus(TICK).toNanos());
+    this.sendTimeoutNanos =
+        Math.max(longest.toNanos() / 2, longest.minus(DEADLINE_CHECK_INTERVAL).toNanos());
     this.outstanding =
         new Outstanding(settings.maxOutstandingMessages(), settings.maxOutstandingBytes());
-    this.writeTimeout = settings.writeTimeout().toNanos();
-    this.largestBody = settings.maxMessageBytes();
-    this.queue = new PublishQueue(() -> publishing.trouble().text());
-    this.loop = new PublishLoop(publishing, topics, letters, settings, queue, progress, watch);
-    this.thread = Threads.daemon("bowline-rabbitmq-publisher", loop::run);
+    this.writeTimeoutNanos = settings.writeTimeout().toNanos();
+    this.maxBodyBytes = settings.maxMessageBytes();
+    this.queue = new PublishQueue(() -> publishingConnection.whySendsWait().text());
+    this.loop =
+        new PublishLoop(
+            publishingConnection, topics, letters, settings, queue, progress, writeWatch);
+    this.thread = Threads.newDaemon("bowline-rabbitmq-publisher", loop::run);
     this.timer =
-        Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-rabbitmq-deadlines"));
+        Executors.newSingleThreadScheduledExecutor(
+            Threads.daemonFactory("bowline-rabbitmq-deadlines"));
   }
 
   public void start() {
     thread.start();
-    var unused = Threads.repeat(timer, TICK, this::checkDeadlines);
+    var unused = Threads.repeat(timer, DEADLINE_CHECK_INTERVAL, this::checkDeadlines);
   }
 
   /**
@@ -80,70 +84,75 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
    * @param withdrawn is asked just before the message is written
    */
   public CompletableFuture<Receipt> send(Outgoing message, BooleanSupplier withdrawn) {
-    TransportException objection = objection(message);
+    TransportException objection = findRefusal(message);
     if (objection != null) {
       return CompletableFuture.failedFuture(objection);
     }
     long now = System.nanoTime();
     int size = message.body().length;
-    String full = outstanding.enter(size);
-    if (full != null && !outstanding.enterReserve(size, queue.oldest(message), now)) {
-      return CompletableFuture.failedFuture(RabbitVerdicts.full(message, full));
+    String full = outstanding.tryAcquire(size);
+    if (full != null
+        && !outstanding.tryAcquireReserve(size, queue.oldestAcceptedNanos(message), now)) {
+      return CompletableFuture.failedFuture(RabbitVerdicts.queueFullFailure(message, full));
     }
     Publication publication = new Publication(message, now, outstanding, withdrawn);
-    if (!queue.add(publication)) {
-      publication.fail(closed(message));
+    if (!queue.tryAdd(publication)) {
+      publication.fail(closedFailure(message));
     }
-    publishing.start();
+    publishingConnection.start();
     return publication.outcome();
   }
 
   /** Waits for sends in flight, at most the confirm timeout, and then fails the others. */
   public void close() {
     closed = true;
-    outstanding.awaitNone(settings.confirmTimeout());
+    outstanding.awaitDrained(settings.confirmTimeout());
     failWaiting();
-    loop.giveUp(new ClosedHereException("the transport was closed"));
+    loop.failSendsInFlight(new ClosedHereException("the transport was closed"));
     failWaiting(); // a send may have been withdrawn from its channel meanwhile
     timer.shutdown();
   }
 
   private void failWaiting() {
-    queue.close().forEach(each -> each.fail(unpublished(each.message())));
+    queue.close().forEach(each -> each.fail(unpublishedFailure(each.message())));
   }
 
-  private @Nullable TransportException objection(Outgoing message) {
+  private @Nullable TransportException findRefusal(Outgoing message) {
     if (closed) {
-      return closed(message);
+      return closedFailure(message);
     }
-    if (!RabbitNames.fits(message.topic())) {
-      String seen = "has a topic of more than " + RabbitNames.MAX_BYTES + " bytes";
-      return RabbitVerdicts.failed(VerdictRule.NO_TOPIC, message, seen, "choose a shorter one");
+    if (!RabbitNames.isShortEnough(message.topic())) {
+      String seen = "has a topic of more than " + RabbitNames.MAX_NAME_BYTES + " bytes";
+      return RabbitVerdicts.sendFailure(
+          VerdictRule.NO_TOPIC, message, seen, "choose a shorter one");
     }
-    if (message.body().length > largestBody) {
-      return RabbitVerdicts.tooLarge(message, largestBody);
+    if (message.body().length > maxBodyBytes) {
+      return RabbitVerdicts.tooLargeFailure(message, maxBodyBytes);
     }
-    String objection = RabbitMessages.objection(message);
+    String objection = RabbitMessages.refusalReason(message);
     return objection == null
         ? null
-        : RabbitVerdicts.failed(VerdictRule.NOT_ALLOWED, message, objection, "choose another name");
+        : RabbitVerdicts.sendFailure(
+            VerdictRule.NOT_ALLOWED, message, objection, "choose another name");
   }
 
-  private static TransportException closed(Outgoing message) {
-    return RabbitVerdicts.failed(
+  private static TransportException closedFailure(Outgoing message) {
+    return RabbitVerdicts.sendFailure(
         VerdictRule.CLOSED, message, "came after the transport was closed", "open another");
   }
 
   /** Fails overdue sends, cuts a stuck write and enforces the channel budget. Runs periodically. */
   private void checkDeadlines() {
     long now = System.nanoTime();
-    long answered = progress.take(watch.isWriting(), publishing.writes().written());
-    if (answered != WriteProgress.NONE || publishing.blocked() != null) {
-      watch.progressed(now);
+    long answered =
+        progress.takeProgress(
+            writeWatch.isWriting(), publishingConnection.writeBatch().writtenBytes());
+    if (answered != WriteProgress.NO_SEQUENCE || publishingConnection.blockedReason() != null) {
+      writeWatch.onProgress(now);
     }
-    queue.failLate(now, answered, patience, this);
+    queue.failOverdue(now, answered, sendTimeoutNanos, this);
     cutStuckWrite(now);
-    loop.keepBudget();
+    loop.enforceChannelBudget();
   }
 
   /**
@@ -151,19 +160,21 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
    * heartbeats arrive.
    */
   private void cutStuckWrite(long now) {
-    if (watch.lasts(now, loop.isConnected() ? writeTimeout : AFTER_THE_END)) {
-      watch.end();
-      loop.cut(new StuckWriteException("a write made no progress within write.timeout"));
+    if (writeWatch.isStuckFor(now, loop.isConnected() ? writeTimeoutNanos : WRITE_GRACE_NANOS)) {
+      writeWatch.endWrite();
+      loop.cutConnection(new StuckWriteException("a write made no progress within write.timeout"));
     }
   }
 
   @Override
-  public TransportException unanswered(Outgoing message) {
-    return RabbitVerdicts.late(message, settings.confirmTimeout(), publishing.trouble().text());
+  public TransportException unansweredFailure(Outgoing message) {
+    return RabbitVerdicts.confirmTimeoutFailure(
+        message, settings.confirmTimeout(), publishingConnection.whySendsWait().text());
   }
 
   @Override
-  public TransportException unpublished(Outgoing message) {
-    return RabbitVerdicts.neverPublished(message, settings.confirmTimeout(), publishing.trouble());
+  public TransportException unpublishedFailure(Outgoing message) {
+    return RabbitVerdicts.neverPublishedFailure(
+        message, settings.confirmTimeout(), publishingConnection.whySendsWait());
   }
 }

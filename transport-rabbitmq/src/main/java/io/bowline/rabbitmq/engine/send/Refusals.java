@@ -11,26 +11,28 @@ import org.jspecify.annotations.Nullable;
  * channel and an error in the broker's log. Stores at most 1000. Thread-safe.
  */
 final class Refusals {
-  private static final long LASTS = Duration.ofSeconds(10).toNanos();
-  private static final int MOST = 1000;
+  private static final long VALIDITY_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final int MAX_EXCHANGES = 1000;
 
-  private final Map<String, Refusal> byExchange = new ConcurrentHashMap<>();
+  private final Map<String, Refusal> refusalsByExchange = new ConcurrentHashMap<>();
 
-  private record Refusal(String answer, long at) {}
+  private record Refusal(String answer, long atNanos) {}
 
-  void note(String exchange, String answer, long now) {
-    if (byExchange.size() >= MOST) {
-      byExchange.clear();
+  void recordRefusal(String exchange, String answer, long now) {
+    if (refusalsByExchange.size() >= MAX_EXCHANGES) {
+      refusalsByExchange.clear();
     }
-    byExchange.put(exchange, new Refusal(answer, now));
+    refusalsByExchange.put(exchange, new Refusal(answer, now));
   }
 
   /** The broker's refusal within the last 10 s, or null. */
-  @Nullable String answer(String exchange) {
-    if (byExchange.isEmpty()) {
+  @Nullable String recentRefusal(String exchange) {
+    if (refusalsByExchange.isEmpty()) {
       return null;
     }
-    Refusal refusal = byExchange.get(exchange);
-    return refusal != null && System.nanoTime() - refusal.at < LASTS ? refusal.answer : null;
+    Refusal refusal = refusalsByExchange.get(exchange);
+    return refusal != null && System.nanoTime() - refusal.atNanos < VALIDITY_NANOS
+        ? refusal.answer
+        : null;
   }
 }

@@ -64,22 +64,23 @@ final class ReplayRoutes {
    *
    * @throws TransportException REFUSED if it has no queue
    */
-  void prepare(TopicGroup group) {
+  void prepareRoute(TopicGroup group) {
     Optional<String> named =
-        Optional.ofNullable(mapping.at(group.toString())).or(() -> mapping.ofTopic(group.topic()));
+        Optional.ofNullable(mapping.queueOfKey(group.toString()))
+            .or(() -> mapping.queueOfTopic(group.topic()));
     if (named.isPresent()) {
-      targets.put(group.replay(), new Target(Way.QUEUE, lane -> named.get()));
+      targets.put(group.replayGroup(), new Target(Way.QUEUE, lane -> named.get()));
     } else {
-      targets.put(group.replay(), new Target(way(group), group::queue));
+      targets.put(group.replayGroup(), new Target(chooseWay(group), group::queue));
     }
   }
 
-  private Way way(TopicGroup group) {
-    RabbitNames.check(group.topic(), group.group());
-    Topic topic = topics.findAnew(group.topic());
+  private Way chooseWay(TopicGroup group) {
+    RabbitNames.requireValidNames(group.topic(), group.group());
+    Topic topic = topics.reloadTopic(group.topic());
     try {
       requireQueues(group, topic.lanes());
-      return topic.ours() ? Way.LANE : bind(group, topic.lanes());
+      return topic.createdByBowline() ? Way.LANE : bindReplayKeyIfSafe(group, topic.lanes());
     } catch (TransportException failure) {
       if (!RabbitVerdicts.isForbidden(failure)) {
         throw failure;
@@ -95,7 +96,7 @@ final class ReplayRoutes {
   }
 
   private void requireQueues(TopicGroup group, int lanes) {
-    Set<Integer> missing = groups.missing(group.topic(), group.group(), lanes);
+    Set<Integer> missing = groups.findMissingLanes(group.topic(), group.group(), lanes);
     if (!missing.isEmpty()) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -103,8 +104,8 @@ final class ReplayRoutes {
                   + " the group first. If it consumes an existing queue, add queue.%s=QUEUE to the"
                   + " address, as for its consumers")
               .formatted(
-                  UserText.escaped(group.queue(missing.iterator().next())),
-                  UserText.escaped(group.toString())));
+                  UserText.escape(group.queue(missing.iterator().next())),
+                  UserText.escape(group.toString())));
     }
   }
 
@@ -112,14 +113,14 @@ final class ReplayRoutes {
    * Binds each queue by a key of its own, on a topic or direct exchange. On other types, a further
    * binding could attract other messages.
    */
-  private Way bind(TopicGroup group, int lanes) {
-    ExchangeType type = topics.findType(group.topic());
+  private Way bindReplayKeyIfSafe(TopicGroup group, int lanes) {
+    ExchangeType type = topics.loadExchangeType(group.topic());
     if (type != ExchangeType.TOPIC && type != ExchangeType.DIRECT) {
       return Way.QUEUE;
     }
     for (int lane = 0; lane < lanes; lane++) {
       String queue = group.queue(lane);
-      topics.run(
+      topics.runRequest(
           "bind queue " + queue,
           on -> on.queueBind(queue, group.topic(), RabbitNames.replayKey(queue)));
     }
@@ -127,25 +128,25 @@ final class ReplayRoutes {
   }
 
   /** The route of a message, which is the usual one unless it belongs to a prepared replay. */
-  Route route(Outgoing message, Topic topic, Route usual) {
-    Target target = target(message);
-    if (target == null || usual.toQueue() || Route.namedReplay(message) != null) {
+  Route chooseRoute(Outgoing message, Topic topic, Route usual) {
+    Target target = findTarget(message);
+    if (target == null || usual.toQueue() || Route.namedQueueReplayKey(message) != null) {
       return usual;
     }
     String queue = target.queueOfLane.apply(message.lane());
-    boolean byLane = usual.has(RabbitNames.routingKey(message.lane()));
+    boolean byLane = usual.hasKey(RabbitNames.routingKey(message.lane()));
     return switch (target.way) {
       case LANE -> byLane ? usual : Route.toQueue(queue);
       // Another client's key may lead to another lane, which would get a second copy.
       case OWN_KEY ->
           byLane || topic.lanes() == 1
-              ? usual.and(RabbitNames.replayKey(queue))
+              ? usual.withHiddenKey(RabbitNames.replayKey(queue))
               : Route.toQueue(queue);
       case QUEUE -> Route.toQueue(queue);
     };
   }
 
-  private @Nullable Target target(Outgoing message) {
+  private @Nullable Target findTarget(Outgoing message) {
     if (targets.isEmpty() || !message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)) {
       return null;
     }

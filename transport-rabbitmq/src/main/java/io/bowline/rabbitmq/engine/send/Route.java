@@ -22,17 +22,18 @@ import org.jspecify.annotations.Nullable;
  * tag as a hidden key, and others by the tag.
  *
  * @param key the routing key
- * @param hidden further keys, for the header {@code BCC}, which the broker removes. They reach the
- *     queues of groups that are not bound by the tag
+ * @param hiddenKeys further keys, for the header {@code BCC}, which the broker removes. They reach
+ *     the queues of groups that are not bound by the tag
  * @param byTag whether the key is the tag
  * @param toQueue whether the key names a queue, for the default exchange
- * @param keptFor the value of {@link RabbitLetters#KEPT}, if it leads to a verified replay queue
+ * @param keptFor the value of {@link RabbitLetters#KEPT_FOR_HEADER}, if it leads to a verified
+ *     replay queue
  */
 record Route(
-    String key, List<String> hidden, boolean byTag, boolean toQueue, @Nullable String keptFor) {
+    String key, List<String> hiddenKeys, boolean byTag, boolean toQueue, @Nullable String keptFor) {
 
-  Route(String key, List<String> hidden, boolean byTag) {
-    this(key, hidden, byTag, false, null);
+  Route(String key, List<String> hiddenKeys, boolean byTag) {
+    this(key, hiddenKeys, byTag, false, null);
   }
 
   static Route toQueue(String queue) {
@@ -40,28 +41,28 @@ record Route(
   }
 
   /** A copy with a further hidden key. */
-  Route and(String further) {
-    List<String> more = new ArrayList<>(hidden);
+  Route withHiddenKey(String further) {
+    List<String> more = new ArrayList<>(hiddenKeys);
     more.add(further);
     return new Route(key, more, byTag, toQueue, keptFor);
   }
 
-  Route keptFor(String owner) {
-    return new Route(key, hidden, byTag, toQueue, owner);
+  Route withKeptFor(String owner) {
+    return new Route(key, hiddenKeys, byTag, toQueue, owner);
   }
 
-  boolean has(String routingKey) {
-    return key.equals(routingKey) || hidden.contains(routingKey);
+  boolean hasKey(String routingKey) {
+    return key.equals(routingKey) || hiddenKeys.contains(routingKey);
   }
 
   /** The headers that this route adds to the message. */
   Map<String, Object> headers() {
     if (keptFor == null) {
-      return hidden.isEmpty() ? Map.of() : Map.of("BCC", hidden);
+      return hiddenKeys.isEmpty() ? Map.of() : Map.of("BCC", hiddenKeys);
     }
-    return hidden.isEmpty()
-        ? Map.of(RabbitLetters.KEPT, keptFor)
-        : Map.of(RabbitLetters.KEPT, keptFor, "BCC", hidden);
+    return hiddenKeys.isEmpty()
+        ? Map.of(RabbitLetters.KEPT_FOR_HEADER, keptFor)
+        : Map.of(RabbitLetters.KEPT_FOR_HEADER, keptFor, "BCC", hiddenKeys);
   }
 
   String exchange(Outgoing message) {
@@ -69,8 +70,8 @@ record Route(
   }
 
   /** Whether the route depends on the type of the exchange. */
-  static boolean needsType(Outgoing message, Topic topic) {
-    return !topic.ours() && topic.queue() == null && tagOrKey(message) != null;
+  static boolean needsExchangeType(Outgoing message, Topic topic) {
+    return !topic.createdByBowline() && topic.queue() == null && tagOrKey(message) != null;
   }
 
   /** The copy of a message that was sent to a queue is routed by that queue's name, as by a tag. */
@@ -89,9 +90,12 @@ record Route(
    * {@code TOPIC/GROUP}, if the message is that group's replay of a message that its named queue
    * did not get from the topic's exchange. Perhaps no key leads from there to that queue.
    */
-  static @Nullable String namedReplay(Outgoing message) {
+  static @Nullable String namedQueueReplayKey(Outgoing message) {
     String place =
-        message.raw().map(raw -> raw.properties().get(RabbitMessages.QUEUE_OF)).orElse("");
+        message
+            .raw()
+            .map(raw -> raw.properties().get(RabbitMessages.NAMED_QUEUE_PROPERTY))
+            .orElse("");
     if (place.isEmpty() || !place.startsWith(message.topic() + "/")) {
       return null;
     }
@@ -105,8 +109,8 @@ record Route(
 
   static Route of(
       Outgoing message, Topic topic, @Nullable ExchangeType type, QueueMapping mapping) {
-    String place = namedReplay(message);
-    String named = place == null ? null : mapping.at(place);
+    String place = namedQueueReplayKey(message);
+    String named = place == null ? null : mapping.queueOfKey(place);
     String queue = named == null ? topic.queue() : named;
     return queue == null ? toExchange(message, topic, type) : toQueue(queue);
   }
@@ -119,27 +123,28 @@ record Route(
     if (returns && earlierKey != null && !message.copiesTagHeader()) {
       // Another client's message takes the way that it took before.
       boolean replaysToQueue =
-          topic.ours()
+          topic.createdByBowline()
               && RabbitMessages.keyNamesQueue(original)
               && message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN);
       return replaysToQueue ? toQueue(earlierKey) : new Route(earlierKey, List.of(), false);
     }
     String tag = tagOrKey(message);
-    if (topic.ours()) {
+    if (topic.createdByBowline()) {
       // Other applications may have bound queues by the tag. A replay omits the tag, since they
       // have already received the message.
       return tag == null
-              || objection(tag, topic) != null
+              || tagRefusalReason(tag, topic) != null
               || message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)
           ? new Route(lane, List.of(), false)
           : new Route(lane, List.of(tag), false);
     }
-    if (tag == null || (message.copiesTagHeader() && objection(tag, topic) != null)) {
+    if (tag == null || (message.copiesTagHeader() && tagRefusalReason(tag, topic) != null)) {
       return new Route(lane, List.of(), false);
     }
     List<String> hidden = new ArrayList<>();
     if (topic.lanes() == 1 && (type == ExchangeType.DIRECT || type == ExchangeType.UNREAD)) {
-      hidden.add(GroupQueues.ALL); // an ordinary key there, which the queues of groups bind
+      hidden.add(
+          GroupQueues.MATCH_ALL_KEY); // an ordinary key there, which the queues of groups bind
     }
     // Earlier versions routed copies by their lane, and queues may be bound for that.
     boolean copy = message.copiesTagHeader() || !original.isEmpty();
@@ -150,14 +155,14 @@ record Route(
   }
 
   /** The reason why this route cannot be used, or null if it can. */
-  @Nullable String objection(Topic topic) {
-    return byTag ? objection(key, topic) : null;
+  @Nullable String refusalReason(Topic topic) {
+    return byTag ? tagRefusalReason(key, topic) : null;
   }
 
-  private static @Nullable String objection(String tag, Topic topic) {
-    if (!RabbitNames.fits(tag)) {
+  private static @Nullable String tagRefusalReason(String tag, Topic topic) {
+    if (!RabbitNames.isShortEnough(tag)) {
       return "has a tag of %d bytes, and a routing key has at most %d"
-          .formatted(RabbitNames.bytes(tag), RabbitNames.MAX_BYTES);
+          .formatted(RabbitNames.utf8Length(tag), RabbitNames.MAX_NAME_BYTES);
     }
     boolean isLane =
         topic.lanes() > 1

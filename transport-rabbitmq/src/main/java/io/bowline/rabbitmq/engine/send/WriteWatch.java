@@ -8,34 +8,34 @@ import java.util.concurrent.atomic.AtomicLong;
  * no time limit for a write to a socket whose peer no longer reads. Thread-safe.
  */
 final class WriteWatch {
-  private static final long IDLE = Long.MIN_VALUE;
+  private static final long NOT_WRITING = Long.MIN_VALUE;
 
-  private final AtomicLong began = new AtomicLong(IDLE);
+  private final AtomicLong writeStartNanos = new AtomicLong(NOT_WRITING);
 
   /** A write begins; if another one was running, it has ended. */
-  void begin(long now) {
-    began.set(moment(now));
+  void beginWrite(long now) {
+    writeStartNanos.set(avoidSentinel(now));
   }
 
   /** The connection has made progress: a running write counts from now. */
-  void progressed(long now) {
-    began.updateAndGet(since -> since == IDLE ? IDLE : moment(now));
+  void onProgress(long now) {
+    writeStartNanos.updateAndGet(since -> since == NOT_WRITING ? NOT_WRITING : avoidSentinel(now));
   }
 
-  void end() {
-    began.set(IDLE);
+  void endWrite() {
+    writeStartNanos.set(NOT_WRITING);
   }
 
   boolean isWriting() {
-    return began.get() != IDLE;
+    return writeStartNanos.get() != NOT_WRITING;
   }
 
-  boolean lasts(long now, long nanos) {
-    long since = began.get();
-    return since != IDLE && now - since >= nanos;
+  boolean isStuckFor(long now, long nanos) {
+    long since = writeStartNanos.get();
+    return since != NOT_WRITING && now - since >= nanos;
   }
 
-  private static long moment(long now) {
-    return now == IDLE ? now + 1 : now;
+  private static long avoidSentinel(long now) {
+    return now == NOT_WRITING ? now + 1 : now;
   }
 }

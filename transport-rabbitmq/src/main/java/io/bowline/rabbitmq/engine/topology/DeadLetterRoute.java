@@ -19,17 +19,18 @@ import org.jspecify.annotations.Nullable;
  * @param key the routing key; empty if a message keeps its own
  */
 public record DeadLetterRoute(String exchange, Optional<String> key) {
-  static final String DEATHS = "x-death";
+  static final String DEATHS_HEADER = "x-death";
 
   /**
-   * A copy of {@link #DEATHS}, which RabbitMQ 4 replaces when it dead-letters a client's message.
+   * A copy of {@link #DEATHS_HEADER}, which RabbitMQ 4 replaces when it dead-letters a client's
+   * message.
    */
-  private static final String EARLIER_DEATHS = "bowline-deaths";
+  private static final String EARLIER_DEATHS_HEADER = "bowline-deaths";
 
-  private static final String REJECTED = "rejected";
+  private static final String REJECTED_REASON = "rejected";
 
   /** The route of a queue that is known to have one, but not which: only RabbitMQ can follow it. */
-  public static final DeadLetterRoute UNREAD = new DeadLetterRoute("\n", Optional.empty());
+  public static final DeadLetterRoute UNREADABLE = new DeadLetterRoute("\n", Optional.empty());
 
   public static Optional<DeadLetterRoute> of(Map<String, Object> arguments) {
     Optional<String> key =
@@ -38,17 +39,17 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
         .map(exchange -> new DeadLetterRoute(exchange.toString(), key));
   }
 
-  public String keyOf(Delivery message) {
+  public String routingKeyOf(Delivery message) {
     return key.orElse(message.getEnvelope().getRoutingKey());
   }
 
   /** The properties of the dead letter; without the user id, which only that user may send. */
-  public AMQP.BasicProperties properties(Delivery message, String queue, Instant now) {
+  public AMQP.BasicProperties toDeadLetterProperties(Delivery message, String queue, Instant now) {
     AMQP.BasicProperties original = message.getProperties();
     Map<String, Object> headers =
         new HashMap<>(Objects.requireNonNullElse(original.getHeaders(), Map.of()));
-    headers.remove(RabbitMessages.DELIVERIES);
-    headers.remove(RabbitMessages.ACQUIRED);
+    headers.remove(RabbitMessages.DELIVERY_COUNT_HEADER);
+    headers.remove(RabbitMessages.ACQUIRED_COUNT_HEADER);
     key.ifPresent(only -> headers.remove("CC"));
     Map<String, Object> death =
         new HashMap<>(
@@ -56,7 +57,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
                 "queue",
                 queue,
                 "reason",
-                REJECTED,
+                REJECTED_REASON,
                 "exchange",
                 message.getEnvelope().getExchange()));
     death.forEach(
@@ -69,29 +70,29 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
     death.put("routing-keys", List.of(message.getEnvelope().getRoutingKey()));
     Optional.ofNullable(original.getExpiration())
         .ifPresent(millis -> death.put("original-expiration", millis));
-    List<Map<?, ?>> deaths = sum(List.of(death), tables(headers.get(DEATHS)));
-    headers.put(DEATHS, deaths);
-    headers.put(EARLIER_DEATHS, deaths);
+    List<Map<?, ?>> deaths = mergeDeaths(List.of(death), toTables(headers.get(DEATHS_HEADER)));
+    headers.put(DEATHS_HEADER, deaths);
+    headers.put(EARLIER_DEATHS_HEADER, deaths);
     return original
         .builder()
         .headers(headers)
         .expiration(null)
         .userId(null)
-        .deliveryMode(RabbitMessages.PERSISTENT)
+        .deliveryMode(RabbitMessages.PERSISTENT_DELIVERY_MODE)
         .build();
   }
 
   /** Restores the counts of a dead letter that has come back, by which listeners limit retries. */
   public static Delivery withAllDeaths(Delivery message) {
     Map<String, Object> found = message.getProperties().getHeaders();
-    if (found == null || !found.containsKey(EARLIER_DEATHS)) {
+    if (found == null || !found.containsKey(EARLIER_DEATHS_HEADER)) {
       return message;
     }
     Map<String, Object> headers = new HashMap<>(found);
-    List<Map<?, ?>> earlier = tables(headers.remove(EARLIER_DEATHS));
-    List<Map<?, ?>> later = tables(headers.get(DEATHS));
+    List<Map<?, ?>> earlier = toTables(headers.remove(EARLIER_DEATHS_HEADER));
+    List<Map<?, ?>> later = toTables(headers.get(DEATHS_HEADER));
     if (!earlier.isEmpty() && indexOf(earlier.get(0), later) < 0) {
-      headers.put(DEATHS, sum(later, earlier));
+      headers.put(DEATHS_HEADER, mergeDeaths(later, earlier));
     }
     return new Delivery(
         message.getEnvelope(),
@@ -102,7 +103,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
   /**
    * Merges two {@code x-death} lists into one entry for each queue and reason, the latest first.
    */
-  private static List<Map<?, ?>> sum(List<Map<?, ?>> later, List<Map<?, ?>> earlier) {
+  private static List<Map<?, ?>> mergeDeaths(List<Map<?, ?>> later, List<Map<?, ?>> earlier) {
     List<Map<?, ?>> all = new ArrayList<>(later);
     for (Map<?, ?> death : earlier) {
       int same = indexOf(death, later);
@@ -110,7 +111,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
         all.add(death);
       } else {
         Map<Object, Object> both = new HashMap<>(death);
-        both.put("count", count(death) + count(later.get(same)));
+        both.put("count", deathCount(death) + deathCount(later.get(same)));
         all.set(same, both);
       }
     }
@@ -118,18 +119,21 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
   }
 
   private static int indexOf(Map<?, ?> death, List<Map<?, ?>> deaths) {
-    return deaths.stream().map(DeadLetterRoute::cause).toList().indexOf(cause(death));
+    return deaths.stream()
+        .map(DeadLetterRoute::reasonAndQueue)
+        .toList()
+        .indexOf(reasonAndQueue(death));
   }
 
-  private static String cause(Map<?, ?> death) {
+  private static String reasonAndQueue(Map<?, ?> death) {
     return death.get("reason") + " " + death.get("queue");
   }
 
-  private static long count(Map<?, ?> death) {
+  private static long deathCount(Map<?, ?> death) {
     return death.get("count") instanceof Number count ? count.longValue() : 1;
   }
 
-  static List<Map<?, ?>> tables(@Nullable Object header) {
+  static List<Map<?, ?>> toTables(@Nullable Object header) {
     return header instanceof List<?> all
         ? all.stream().filter(Map.class::isInstance).<Map<?, ?>>map(one -> (Map<?, ?>) one).toList()
         : List.of();

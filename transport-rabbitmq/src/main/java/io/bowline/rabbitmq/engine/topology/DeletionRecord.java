@@ -20,8 +20,8 @@ public final class DeletionRecord {
   private static final Logger log = LoggerFactory.getLogger(DeletionRecord.class);
 
   private final RabbitTopics topics;
-  private final String existed;
-  private final String deleted;
+  private final String existedMarker;
+  private final String deletedMarker;
   private final String firstQueue;
 
   /**
@@ -29,18 +29,18 @@ public final class DeletionRecord {
    */
   public DeletionRecord(RabbitTopics topics, String topic, String reader) {
     this.topics = topics;
-    this.existed = RabbitNames.existed(topic, reader);
-    this.deleted = RabbitNames.deleted(topic, reader);
+    this.existedMarker = RabbitNames.replayExistedMarker(topic, reader);
+    this.deletedMarker = RabbitNames.replayDeletedMarker(topic, reader);
     this.firstQueue = RabbitNames.queue(topic, reader, 0);
   }
 
   /** Records that the replay's queues have existed. Call it when all of them do. */
   void markExisting() {
-    declare(existed, false);
+    declareMarker(existedMarker, false);
   }
 
-  boolean haveExisted() {
-    return exists(existed);
+  boolean haveQueuesExisted() {
+    return markerExists(existedMarker);
   }
 
   /**
@@ -48,41 +48,43 @@ public final class DeletionRecord {
    * the deletion.
    */
   void markDeleted() {
-    declare(deleted, true);
+    declareMarker(deletedMarker, true);
   }
 
   /** Lets the broker delete the mark with the new queue. */
   void bindToQueue() {
-    tryTo("bind exchange " + deleted, on -> on.queueBind(firstQueue, deleted, ""));
+    runIfPermitted(
+        "bind exchange " + deletedMarker, on -> on.queueBind(firstQueue, deletedMarker, ""));
   }
 
   public boolean showsDeletion() {
-    return exists(deleted);
+    return markerExists(deletedMarker);
   }
 
   public void clear() {
-    tryTo("delete exchange " + deleted, on -> on.exchangeDelete(deleted));
+    runIfPermitted("delete exchange " + deletedMarker, on -> on.exchangeDelete(deletedMarker));
   }
 
-  private void declare(String name, boolean autoDelete) {
-    tryTo(
+  private void declareMarker(String name, boolean autoDelete) {
+    runIfPermitted(
         "declare exchange " + name,
         on ->
             on.exchangeDeclare(name, BuiltinExchangeType.FANOUT, true, autoDelete, true, Map.of()));
   }
 
-  private boolean exists(String name) {
+  private boolean markerExists(String name) {
     try {
-      return topics.ask("look for exchange " + name, channels -> topics.exists(channels, name));
+      return topics.withChannel(
+          "look for exchange " + name, channels -> topics.exchangeExists(channels, name));
     } catch (TransportException failure) {
       rethrowUnlessForbidden(failure);
       return false;
     }
   }
 
-  private void tryTo(String what, Channels.Question request) {
+  private void runIfPermitted(String what, Channels.Question request) {
     try {
-      topics.run(what, request);
+      topics.runRequest(what, request);
     } catch (TransportException failure) {
       rethrowUnlessForbidden(failure);
     }

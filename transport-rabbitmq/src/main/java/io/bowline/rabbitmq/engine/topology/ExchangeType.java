@@ -19,7 +19,7 @@ public enum ExchangeType {
   /** The user has no configure permission on the exchange. */
   UNREAD;
 
-  private static final Pattern CURRENT =
+  private static final Pattern CURRENT_TYPE_PATTERN =
       Pattern.compile("inequivalent arg 'type' .* but current is '([^']*)'");
 
   /**
@@ -27,21 +27,22 @@ public enum ExchangeType {
    * declaration names another type first. This declaration is always refused, so it creates and
    * changes nothing.
    */
-  static ExchangeType of(Channels channels, String exchange) {
+  static ExchangeType readFromBroker(Channels channels, String exchange) {
     Map<String, Object> invalid = Map.of("alternate-exchange", 0);
     try {
-      channels.attempt(channel -> channel.exchangeDeclare(exchange, "topic", true, false, invalid));
+      channels.attemptRequest(
+          channel -> channel.exchangeDeclare(exchange, "topic", true, false, invalid));
       return TOPIC;
     } catch (IOException | ShutdownSignalException refused) {
-      int code = RabbitVerdicts.code(refused).orElse(0);
+      int code = RabbitVerdicts.replyCode(refused).orElse(0);
       if (code == AMQP.ACCESS_REFUSED) {
         return UNREAD;
       }
       if (code != AMQP.PRECONDITION_FAILED) {
-        throw RabbitVerdicts.asking("read the type of exchange " + exchange, refused);
+        throw RabbitVerdicts.requestFailure("read the type of exchange " + exchange, refused);
       }
       String answer = RabbitVerdicts.describe(refused);
-      Matcher current = CURRENT.matcher(answer);
+      Matcher current = CURRENT_TYPE_PATTERN.matcher(answer);
       if (current.find()) {
         return current.group(1).equals("direct") ? DIRECT : OTHER;
       }

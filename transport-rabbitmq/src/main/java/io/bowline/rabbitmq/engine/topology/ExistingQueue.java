@@ -28,7 +28,7 @@ final class ExistingQueue {
    * Matches a refusal such as {@code inequivalent arg 'x-expires' for queue 'q' in vhost '/':
    * received … but …}.
    */
-  private static final Pattern DIFFERENCE =
+  private static final Pattern DIFFERENCE_PATTERN =
       Pattern.compile(
           "inequivalent arg '([^']+)' for .* but current is"
               + " (?:none|'([^']*)'|the value '(.*)' of type '(\\w+)')");
@@ -41,37 +41,38 @@ final class ExistingQueue {
    * @return its arguments, and its flags where they differ from a durable queue's
    * @throws IOException or a ShutdownSignalException, if the broker refuses it for another reason
    */
-  static Map<String, Object> declared(
+  static Map<String, Object> declareAndReadArguments(
       Channels channels, String queue, Map<String, Object> arguments) throws IOException {
     Map<String, Object> found = new HashMap<>(arguments);
     Set<String> named = new HashSet<>();
     while (true) {
       try {
-        declare(channels, queue, found);
+        declareQueue(channels, queue, found);
         if (!"quorum".equals(found.get("x-queue-type"))) {
           found.remove("x-delivery-limit"); // other queues have none, and accept any
         }
         return found;
       } catch (IOException | ShutdownSignalException refused) {
-        Matcher difference = DIFFERENCE.matcher(RabbitVerdicts.describe(refused));
+        Matcher difference = DIFFERENCE_PATTERN.matcher(RabbitVerdicts.describe(refused));
         if (!difference.find() || !named.add(difference.group(1))) {
           throw refused;
         }
-        adopt(difference, found);
+        adoptCurrentValue(difference, found);
       }
     }
   }
 
-  private static void declare(Channels channels, String queue, Map<String, Object> found)
+  private static void declareQueue(Channels channels, String queue, Map<String, Object> found)
       throws IOException {
     Map<String, Object> arguments = new HashMap<>(found);
     boolean durable = !Boolean.FALSE.equals(arguments.remove(DURABLE));
     boolean autoDelete = Boolean.TRUE.equals(arguments.remove(AUTO_DELETE));
-    channels.attempt(channel -> channel.queueDeclare(queue, durable, false, autoDelete, arguments));
+    channels.attemptRequest(
+        channel -> channel.queueDeclare(queue, durable, false, autoDelete, arguments));
   }
 
-  private static void adopt(Matcher difference, Map<String, Object> found) {
-    Object value = value(difference);
+  private static void adoptCurrentValue(Matcher difference, Map<String, Object> found) {
+    Object value = parseCurrentValue(difference);
     if (value == null) {
       found.remove(difference.group(1));
     } else {
@@ -79,7 +80,7 @@ final class ExistingQueue {
     }
   }
 
-  private static @Nullable Object value(Matcher difference) {
+  private static @Nullable Object parseCurrentValue(Matcher difference) {
     String untyped = difference.group(2); // a flag, or a value of the type that was declared
     String text = difference.group(3);
     if (text == null) {

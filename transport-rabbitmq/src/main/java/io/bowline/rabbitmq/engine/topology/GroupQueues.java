@@ -48,60 +48,67 @@ public final class GroupQueues {
    */
   public static final int DELIVERY_LIMIT = 1_000_000_000;
 
-  private static final String SINGLE = "x-single-active-consumer";
+  private static final String SINGLE_ACTIVE_CONSUMER = "x-single-active-consumer";
 
-  private static final Map<String, Object> LANE =
-      Map.of("x-queue-type", "quorum", SINGLE, true, "x-delivery-limit", DELIVERY_LIMIT);
+  private static final Map<String, Object> LANE_QUEUE_ARGUMENTS =
+      Map.of(
+          "x-queue-type",
+          "quorum",
+          SINGLE_ACTIVE_CONSUMER,
+          true,
+          "x-delivery-limit",
+          DELIVERY_LIMIT);
 
-  private static final Map<String, Object> MEMBERS = Map.of("x-queue-type", "quorum");
+  private static final Map<String, Object> MEMBERS_QUEUE_ARGUMENTS =
+      Map.of("x-queue-type", "quorum");
 
   /**
    * The wait after creating a queue. A node keeps the names of new queues in memory for up to a
    * second. If it loses power meanwhile, it restarts without the queue and without the messages
    * confirmed into it (seen on 3.10.8 and 4.0.5).
    */
-  private static final Duration SETTLED_AFTER = Duration.ofMillis(1500);
+  private static final Duration WAIT_AFTER_CREATION = Duration.ofMillis(1500);
 
   /** Matches every routing key of a topic exchange. */
-  public static final String ALL = "#";
+  public static final String MATCH_ALL_KEY = "#";
 
   private final RabbitTopics topics;
-  private final Optional<Duration> expiry;
+  private final Optional<Duration> queueExpiry;
   private final QueueMapping mapping;
-  private final LateGroups late = new LateGroups();
+  private final LateGroups lateGroups = new LateGroups();
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** Queues on exchanges that Bowline did not create, each with whether it was created here. */
-  private final Map<String, Boolean> created = new ConcurrentHashMap<>();
+  private final Map<String, Boolean> createdHereByQueue = new ConcurrentHashMap<>();
 
   /** New queues whose bindings are not complete, so that a repeated attempt adds them. */
-  private final Set<String> unbound = ConcurrentHashMap.newKeySet();
+  private final Set<String> unboundQueues = ConcurrentHashMap.newKeySet();
 
   /** The replicas of new queues, for the topics that were ensured with a number of them. */
-  private final Map<String, Integer> replicas = new ConcurrentHashMap<>();
+  private final Map<String, Integer> replicasByTopic = new ConcurrentHashMap<>();
 
   /**
    * New queues expire when they are unused for the given time; without one they stay until they are
    * deleted.
    */
-  public GroupQueues(RabbitTopics topics, Optional<Duration> expiry, QueueMapping mapping) {
+  public GroupQueues(RabbitTopics topics, Optional<Duration> queueExpiry, QueueMapping mapping) {
     this.topics = topics;
-    this.expiry = expiry;
+    this.queueExpiry = queueExpiry;
     this.mapping = mapping;
   }
 
   /**
    * The queues of a member.
    *
-   * @param missing returns the lanes whose queues do not exist
-   * @param renew creates missing queues again
-   * @param facts asks the management API for the queues of the topic
+   * @param missingLanes returns the lanes whose queues do not exist
+   * @param recreateQueues creates missing queues again
+   * @param queueFacts asks the management API for the queues of the topic
    * @param earlierDeletion present if a deletion of the queues has not been reported yet
    */
   public record Membership(
-      Supplier<Set<Integer>> missing,
-      Runnable renew,
-      Supplier<Fact<List<QueueFacts>>> facts,
+      Supplier<Set<Integer>> missingLanes,
+      Runnable recreateQueues,
+      Supplier<Fact<List<QueueFacts>>> queueFacts,
       Optional<DeletionRecord> earlierDeletion) {}
 
   /**
@@ -112,8 +119,8 @@ public final class GroupQueues {
   public record Provided(List<Part> parts, List<QueueKind> kinds) {}
 
   /** The lanes whose queues do not exist. A queue on a stopped node exists. */
-  public Set<Integer> missing(String topic, String group, int lanes) {
-    return topics.ask(
+  public Set<Integer> findMissingLanes(String topic, String group, int lanes) {
+    return topics.withChannel(
         "look for the queues of group " + group,
         channels -> {
           Set<Integer> missing = new TreeSet<>();
@@ -135,13 +142,16 @@ public final class GroupQueues {
      * other clients.
      */
     LANE,
-    /** The queue is bound by its lane, and by {@link GroupQueues#ALL} if there is only one lane. */
+    /**
+     * The queue is bound by its lane, and by {@link GroupQueues#MATCH_ALL_KEY} if there is only one
+     * lane.
+     */
     ALL
   }
 
   /** Creates missing queues, and returns the kind of each lane's queue. */
-  public List<QueueKind> ensure(String topic, String group, Topic kind, Keys keys) {
-    Provided provided = add(topic, group, kind, keys);
+  public List<QueueKind> ensureQueues(String topic, String group, Topic kind, Keys keys) {
+    Provided provided = addGroup(topic, group, kind, keys);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
       log.info(
           "Group {} is new on topic {}, and receives what is sent from now on. If it should not be"
@@ -153,19 +163,19 @@ public final class GroupQueues {
   }
 
   /** Sets the replicas of the queues that this connection creates for a topic from now on. */
-  public void replicate(String topic, int count) {
-    replicas.put(topic, count);
+  public void setReplicas(String topic, int count) {
+    replicasByTopic.put(topic, count);
   }
 
-  public LateGroups late() {
-    return late;
+  public LateGroups lateGroups() {
+    return lateGroups;
   }
 
   /**
    * False if the group's first queue is one that {@link #requireKnownBindings} would not create.
    */
   public boolean mayCreate(String topic, String group) {
-    return created.getOrDefault(RabbitNames.queue(topic, group, 0), true);
+    return createdHereByQueue.getOrDefault(RabbitNames.queue(topic, group, 0), true);
   }
 
   /**
@@ -173,11 +183,12 @@ public final class GroupQueues {
    *
    * @param newTopic whether the topic is created with them, so that they have missed nothing
    */
-  public Provided provide(String topic, String group, Topic kind, Mode mode, boolean newTopic) {
+  public Provided provideQueues(
+      String topic, String group, Topic kind, Mode mode, boolean newTopic) {
     Provided provided =
         mode == Mode.MAKE && !newTopic
-            ? add(topic, group, kind, Keys.ALL)
-            : provide(topic, group, kind, mode, Keys.ALL);
+            ? addGroup(topic, group, kind, Keys.ALL)
+            : provideQueues(topic, group, kind, mode, Keys.ALL);
     if (mode == Mode.MAKE) {
       watchForDeletion(topic, group);
     }
@@ -186,53 +197,57 @@ public final class GroupQueues {
 
   /** If these are the existing queues of a replay, their deletion is noticed from now on. */
   public void watchForDeletion(String topic, String group) {
-    deletions(topic, group).ifPresent(DeletionRecord::markExisting);
+    deletionRecord(topic, group).ifPresent(DeletionRecord::markExisting);
   }
 
   /**
    * The record of deleted queues. Empty unless the group is that of a replay, whose queues are
    * meant to last.
    */
-  public Optional<DeletionRecord> deletions(String topic, String group) {
-    return ReplayGroups.isOne(group) && expiry.isEmpty()
+  public Optional<DeletionRecord> deletionRecord(String topic, String group) {
+    return ReplayGroups.isReplayGroup(group) && queueExpiry.isEmpty()
         ? Optional.of(new DeletionRecord(topics, topic, group))
         : Optional.empty();
   }
 
   /** Whether the queues of a replay may have missed dead letters, or do not exist. */
-  public boolean isLate(String topic, String reader, int lanes) {
-    String marker = RabbitNames.late(topic, reader);
-    return !missing(topic, reader, lanes).isEmpty()
-        || topics.ask("look for exchange " + marker, channels -> topics.exists(channels, marker));
+  public boolean mayHaveMissedLetters(String topic, String reader, int lanes) {
+    String marker = RabbitNames.lateReplayMarker(topic, reader);
+    return !findMissingLanes(topic, reader, lanes).isEmpty()
+        || topics.withChannel(
+            "look for exchange " + marker, channels -> topics.exchangeExists(channels, marker));
   }
 
   /** Adds a group to an existing topic. New queues of a replay are first marked as late. */
-  private Provided add(String topic, String group, Topic kind, Keys keys) {
-    RabbitNames.check(topic, group);
-    if (!ReplayGroups.isOne(group)) {
-      Provided provided = provide(topic, group, kind, Mode.MAKE, keys);
+  private Provided addGroup(String topic, String group, Topic kind, Keys keys) {
+    RabbitNames.requireValidNames(topic, group);
+    if (!ReplayGroups.isReplayGroup(group)) {
+      Provided provided = provideQueues(topic, group, kind, Mode.MAKE, keys);
       // The owner of a foreign exchange knows RabbitMQ, and expects no history.
-      if (kind.ours() && provided.parts().stream().allMatch(part -> part.state() == State.MADE)) {
-        late.added(topic, group);
+      if (kind.createdByBowline()
+          && provided.parts().stream().allMatch(part -> part.state() == State.MADE)) {
+        lateGroups.onGroupAdded(topic, group);
       }
       return provided;
     }
-    if (missing(topic, group, kind.lanes()).isEmpty()) {
-      return provide(topic, group, kind, Mode.MAKE, keys);
+    if (findMissingLanes(topic, group, kind.lanes()).isEmpty()) {
+      return provideQueues(topic, group, kind, Mode.MAKE, keys);
     }
     // The queues are looked for again, since another process may just have created them.
     Optional<DeletionRecord> lost =
-        deletions(topic, group)
+        deletionRecord(topic, group)
             .filter(
-                record -> record.haveExisted() && !missing(topic, group, kind.lanes()).isEmpty());
+                record ->
+                    record.haveQueuesExisted()
+                        && !findMissingLanes(topic, group, kind.lanes()).isEmpty());
     lost.ifPresent(DeletionRecord::markDeleted);
-    String marker = RabbitNames.late(topic, group);
-    topics.run(
+    String marker = RabbitNames.lateReplayMarker(topic, group);
+    topics.runRequest(
         "declare exchange " + marker,
         on -> on.exchangeDeclare(marker, BuiltinExchangeType.FANOUT, true, true, true, Map.of()));
-    Provided provided = provide(topic, group, kind, Mode.MAKE, keys);
+    Provided provided = provideQueues(topic, group, kind, Mode.MAKE, keys);
     // The broker deletes the marker with its last binding, and so with the queue.
-    topics.run(
+    topics.runRequest(
         "bind exchange " + marker,
         on -> on.queueBind(RabbitNames.queue(topic, group, 0), marker, ""));
     watchForDeletion(topic, group);
@@ -248,38 +263,46 @@ public final class GroupQueues {
     return provided;
   }
 
-  private Provided provide(String topic, String group, Topic kind, Mode mode, Keys keys) {
-    RabbitNames.check(topic, group);
+  private Provided provideQueues(String topic, String group, Topic kind, Mode mode, Keys keys) {
+    RabbitNames.requireValidNames(topic, group);
     String what = (mode == Mode.MAKE ? "create" : "look for") + " the queues of group " + group;
     Declared[] lanes = new Declared[kind.lanes()];
-    AtOnce.each(
+    AtOnce.runForEach(
         IntStream.range(0, lanes.length)
             .mapToObj(lane -> new Place(topic, group, lane, keys))
             .toList(),
         place ->
             lanes[place.lane()] =
-                topics.ask(what, channels -> provide(channels, place, kind, mode)));
+                topics.withChannel(
+                    what, channels -> provideLaneQueue(channels, place, kind, mode)));
     List<Part> parts = new ArrayList<>(Stream.of(lanes).map(Declared::part).toList());
     List<QueueKind> kinds = Stream.of(lanes).map(Declared::kind).toList();
-    if (kinds.stream().allMatch(QueueKind::single)) {
-      String members = RabbitNames.members(topic, group);
+    if (kinds.stream().allMatch(QueueKind::singleActiveConsumer)) {
+      String members = RabbitNames.membersQueue(topic, group);
       parts.add(
           topics
-              .ask(
+              .withChannel(
                   what,
-                  channels -> declare(channels, members, replicas.get(topic), MEMBERS, kind, mode))
+                  channels ->
+                      declareQueue(
+                          channels,
+                          members,
+                          replicasByTopic.get(topic),
+                          MEMBERS_QUEUE_ARGUMENTS,
+                          kind,
+                          mode))
               .part());
     }
     Provided provided = new Provided(parts, kinds);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
       // No event shows that they are on disk.
-      new Signal().await(0, SETTLED_AFTER.toNanos());
+      new Signal().awaitSignalAfter(0, WAIT_AFTER_CREATION.toNanos());
     }
     return provided;
   }
 
   private void warnOfResemblingProperties(String topic, String group) {
-    List<String> resembling = mapping.resembling(topic, group);
+    List<String> resembling = mapping.similarProperties(topic, group);
     if (!resembling.isEmpty()) {
       log.warn(
           "Group {} got a new queue on exchange {}, since the address names none for it. If {} was"
@@ -299,22 +322,29 @@ public final class GroupQueues {
     }
   }
 
-  private Declared provide(Channels channels, Place place, Topic kind, Mode mode) {
+  private Declared provideLaneQueue(Channels channels, Place place, Topic kind, Mode mode) {
     Declared queue =
-        declare(channels, place.queue(), replicas.get(place.topic()), LANE, kind, mode);
+        declareQueue(
+            channels,
+            place.queue(),
+            replicasByTopic.get(place.topic()),
+            LANE_QUEUE_ARGUMENTS,
+            kind,
+            mode);
     State state = queue.part().state();
-    boolean made = state == State.MADE || (mode == Mode.MAKE && unbound.contains(place.queue()));
+    boolean made =
+        state == State.MADE || (mode == Mode.MAKE && unboundQueues.contains(place.queue()));
     // Foreign queues on a foreign exchange keep their bindings. A user who may not declare a queue
     // of ours may not bind it either, but it was bound when it was created.
     if ((made && place.keys() != Keys.NONE)
-        || (kind.ours() && mode == Mode.MAKE && state != State.UNREAD)) {
-      bind(channels, place, RabbitNames.routingKey(place.lane()));
+        || (kind.createdByBowline() && mode == Mode.MAKE && state != State.UNREAD)) {
+      bindQueue(channels, place, RabbitNames.routingKey(place.lane()));
     }
-    if (made && !kind.ours() && place.lane() == 0) {
+    if (made && !kind.createdByBowline() && place.lane() == 0) {
       warnOfResemblingProperties(place.topic(), place.group());
     }
-    if (made && place.keys() == Keys.ALL && !kind.ours() && kind.lanes() == 1) {
-      bind(channels, place, ALL);
+    if (made && place.keys() == Keys.ALL && !kind.createdByBowline() && kind.lanes() == 1) {
+      bindQueue(channels, place, MATCH_ALL_KEY);
       log.info(
           "Created queue {} on exchange {}, bound by '{}' and '{}'. A topic exchange then returns"
               + " no message and gives none to its alternate exchange; on a direct one bind the"
@@ -322,37 +352,37 @@ public final class GroupQueues {
           place.queue(),
           place.topic(),
           place.lane(),
-          ALL);
+          MATCH_ALL_KEY);
     }
     if (made) {
-      unbound.remove(place.queue());
+      unboundQueues.remove(place.queue());
     }
     return queue;
   }
 
-  private static void bind(Channels channels, Place place, String key) {
-    channels.run(
+  private static void bindQueue(Channels channels, Place place, String key) {
+    channels.runRequest(
         "bind queue " + place.queue() + " to exchange " + place.topic(),
         channel -> channel.queueBind(place.queue(), place.topic(), key));
   }
 
-  private Map<String, Object> lasting(Map<String, Object> arguments) {
+  private Map<String, Object> withExpiry(Map<String, Object> arguments) {
     Map<String, Object> all = new HashMap<>(arguments);
-    expiry.ifPresent(unused -> all.put("x-expires", unused.toMillis()));
+    queueExpiry.ifPresent(unused -> all.put("x-expires", unused.toMillis()));
     return all;
   }
 
   /** A queue that was declared. */
   private record Declared(Part part, QueueKind kind) {}
 
-  private Declared declare(
+  private Declared declareQueue(
       Channels channels,
       String queue,
-      @Nullable Integer copies,
+      @Nullable Integer replicaCount,
       Map<String, Object> kind,
       Topic topic,
       Mode mode) {
-    Map<String, Object> arguments = lasting(kind);
+    Map<String, Object> arguments = withExpiry(kind);
     String what = "queue " + queue;
     String wanted = new TreeMap<>(arguments).toString();
     boolean old =
@@ -360,38 +390,39 @@ public final class GroupQueues {
     if (!old && mode == Mode.LOOK) {
       return new Declared(Part.absent(mode, what, wanted), QueueKind.of(kind));
     }
-    if (!topic.ours() && kind.equals(LANE)) {
+    if (!topic.createdByBowline() && kind.equals(LANE_QUEUE_ARGUMENTS)) {
       requireKnownBindings(queue, old);
       if (!old) {
-        unbound.add(queue);
+        unboundQueues.add(queue);
       }
     }
-    if (!old && copies != null) {
-      arguments.put(QueueKind.REPLICAS, copies);
+    if (!old && replicaCount != null) {
+      arguments.put(QueueKind.REPLICAS_ARGUMENT, replicaCount);
     }
     try {
-      Map<String, Object> found = ExistingQueue.declared(channels, queue, arguments);
+      Map<String, Object> found = ExistingQueue.declareAndReadArguments(channels, queue, arguments);
       QueueKind actual = QueueKind.of(found);
       if (!old) {
         return new Declared(Part.absent(mode, what, wanted), actual);
       }
-      found.remove(QueueKind.REPLICAS); // any number suits a consumer
+      found.remove(QueueKind.REPLICAS_ARGUMENT); // any number suits a consumer
       Part part = Part.compared(what, wanted, new TreeMap<>(found).toString());
       if (mode == Mode.MAKE && part.state() == State.DIFFERENT) {
-        warnOfDifference(part, actual.single() || kind.equals(MEMBERS));
+        warnOfDifference(
+            part, actual.singleActiveConsumer() || kind.equals(MEMBERS_QUEUE_ARGUMENTS));
       }
       return new Declared(part, actual);
     } catch (IOException | ShutdownSignalException e) {
-      int code = RabbitVerdicts.code(e).orElse(0);
+      int code = RabbitVerdicts.replyCode(e).orElse(0);
       if (code == AMQP.ACCESS_REFUSED) {
-        unbound.remove(queue); // the queue is left to its owner
+        unboundQueues.remove(queue); // the queue is left to its owner
       }
       if (!old || (code != AMQP.PRECONDITION_FAILED && code != AMQP.ACCESS_REFUSED)) {
-        throw RabbitVerdicts.asking("declare queue " + queue, e);
+        throw RabbitVerdicts.requestFailure("declare queue " + queue, e);
       }
       String answer = RabbitVerdicts.describe(e);
       if (code == AMQP.ACCESS_REFUSED) {
-        return unread(what, wanted, topic, answer);
+        return unreadableQueue(what, wanted, topic, answer);
       }
       Part part = new Part(what, State.DIFFERENT, wanted, answer);
       if (mode == Mode.MAKE) {
@@ -402,8 +433,8 @@ public final class GroupQueues {
   }
 
   /** Assumes that a queue of ours is unchanged if its arguments cannot be read. */
-  private Declared unread(String what, String wanted, Topic topic, String answer) {
-    if (!topic.ours() && warnings.allows(what)) {
+  private Declared unreadableQueue(String what, String wanted, Topic topic, String answer) {
+    if (!topic.createdByBowline() && warnings.allows(what)) {
       log.warn(
           "Whether {} has a single active consumer cannot be read, so it is used as if it had none:"
               + " without order and gap detection. Grant configure on it: {}",
@@ -412,7 +443,7 @@ public final class GroupQueues {
     }
     return new Declared(
         new Part(what, State.UNREAD, wanted, answer),
-        topic.ours() ? QueueKind.of(LANE) : QueueKind.UNKNOWN);
+        topic.createdByBowline() ? QueueKind.of(LANE_QUEUE_ARGUMENTS) : QueueKind.UNKNOWN);
   }
 
   private void warnOfDifference(Part part, boolean exclusive) {
@@ -433,7 +464,7 @@ public final class GroupQueues {
    * Does not create a deleted queue on a foreign exchange again, because its bindings are unknown.
    */
   private void requireKnownBindings(String queue, boolean exists) {
-    boolean ours = created.computeIfAbsent(queue, unseen -> !exists);
+    boolean ours = createdHereByQueue.computeIfAbsent(queue, unseen -> !exists);
     if (!exists && !ours) {
       throw new TransportException(
           Verdict.REFUSED,

@@ -14,14 +14,14 @@ import java.util.Map;
  * the client, and hold each type that it delivers.
  */
 public final class HeaderValues {
-  private static final String NAME = "";
+  private static final String EMPTY_HEADER_NAME = "";
 
   private HeaderValues() {}
 
   public static byte[] encode(Object value) {
     try {
       return new AMQP.BasicProperties.Builder()
-          .headers(Map.of(NAME, value))
+          .headers(Map.of(EMPTY_HEADER_NAME, value))
           .build()
           .toFrame(0, 0)
           .getPayload();
@@ -45,7 +45,7 @@ public final class HeaderValues {
     } catch (IOException e) {
       throw new IllegalArgumentException(damaged, e);
     }
-    Object value = headers == null ? null : headers.get(NAME);
+    Object value = headers == null ? null : headers.get(EMPTY_HEADER_NAME);
     if (value == null) {
       throw new IllegalArgumentException(damaged);
     }

@@ -18,22 +18,22 @@ public final class LateGroups {
   private static final int MAX_GROUPS = 10_000;
 
   /** By topic and group: whether its next member is to warn. */
-  private final Map<List<String>, Boolean> warns = new BoundedMap<>(MAX_GROUPS);
+  private final Map<List<String>, Boolean> shouldWarnByGroup = new BoundedMap<>(MAX_GROUPS);
 
   LateGroups() {}
 
   /** Queues were added to a topic that existed before. */
-  synchronized void added(String topic, String group) {
-    warns.putIfAbsent(List.of(topic, group), true);
+  synchronized void onGroupAdded(String topic, String group) {
+    shouldWarnByGroup.putIfAbsent(List.of(topic, group), true);
   }
 
   /** Suppresses the warning for a group that wants no earlier messages. */
-  public synchronized void startsAtNewest(SubscriptionSpec spec) {
-    warns.put(List.of(spec.topic(), spec.group()), false);
+  public synchronized void markStartsAtNewest(SubscriptionSpec spec) {
+    shouldWarnByGroup.put(List.of(spec.topic(), spec.group()), false);
   }
 
-  public synchronized void subscribed(SubscriptionSpec spec) {
-    if (Boolean.TRUE.equals(warns.put(List.of(spec.topic(), spec.group()), false))) {
+  public synchronized void warnIfAddedLate(SubscriptionSpec spec) {
+    if (Boolean.TRUE.equals(shouldWarnByGroup.put(List.of(spec.topic(), spec.group()), false))) {
       log.warn(
           "Group {} was added to the existing topic {}, and does not receive earlier messages:"
               + " RabbitMQ keeps none for it. If that is intended, start it with fromNewest()."

@@ -29,7 +29,7 @@ public record NamedQueue(String name) {
    *
    * @throws TransportException REFUSED if it does not
    */
-  public Part require(Channels channels) {
+  public Part requireExists(Channels channels) {
     if (isDeleted(channels)) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -40,7 +40,7 @@ public record NamedQueue(String name) {
   }
 
   /** Logs which guarantees do not hold for the messages that are sent to this queue. */
-  void logSending(String topic) {
+  void logSendingLimitations(String topic) {
     log.info(
         "Topic {} is the existing queue {}, used as it is through the default exchange. Not"
             + " promised there: more than one group; gap detection by numbers; that confirmed"
@@ -55,15 +55,15 @@ public record NamedQueue(String name) {
    *
    * @throws TransportException REFUSED if it is missing or a stream
    */
-  public QueueKind inspect(Channels channels, String topic, String group) {
-    require(channels);
+  public QueueKind inspectForConsumer(Channels channels, String topic, String group) {
+    requireExists(channels);
     Map<String, Object> declared = Map.of();
     QueueKind kind;
     try {
-      declared = ExistingQueue.declared(channels, name, Map.of());
+      declared = ExistingQueue.declareAndReadArguments(channels, name, Map.of());
       kind = QueueKind.of(declared);
     } catch (IOException | ShutdownSignalException refused) {
-      kind = unread(refused);
+      kind = kindFromRefusal(refused);
     }
     if (kind.type() == QueueKind.Type.STREAM) {
       throw new TransportException(
@@ -84,10 +84,10 @@ public record NamedQueue(String name) {
    * The kind of a queue whose arguments cannot be read: the user lacks the configure permission, or
    * the broker's answer does not name a whole difference.
    */
-  private QueueKind unread(Exception refused) {
-    int code = RabbitVerdicts.code(refused).orElse(0);
+  private QueueKind kindFromRefusal(Exception refused) {
+    int code = RabbitVerdicts.replyCode(refused).orElse(0);
     if (code != AMQP.ACCESS_REFUSED && code != AMQP.PRECONDITION_FAILED) {
-      throw RabbitVerdicts.asking("read the arguments of queue " + name, refused);
+      throw RabbitVerdicts.requestFailure("read the arguments of queue " + name, refused);
     }
     return QueueKind.ofRefusal(RabbitVerdicts.describe(refused));
   }
@@ -95,7 +95,7 @@ public record NamedQueue(String name) {
   private static List<String> missingPromises(QueueKind kind, Map<String, Object> declared) {
     List<String> missing = new ArrayList<>();
     missing.add("gap detection by numbers");
-    missing.add("order of messages without the header " + RabbitMessages.KEY);
+    missing.add("order of messages without the header " + RabbitMessages.KEY_HEADER);
     if (kind.type() == QueueKind.Type.UNKNOWN) {
       missing.add("order across consumers, unless it has a single active consumer");
       missing.add("delivery counts above 2 and replication, unless it is a quorum queue");
@@ -105,11 +105,11 @@ public record NamedQueue(String name) {
               + " and names that are short enough for the broker's answers");
       return missing;
     }
-    if (!kind.single()) {
+    if (!kind.singleActiveConsumer()) {
       missing.add("order across consumers, since it has no single active consumer");
     }
     missing.add(
-        kind.counts()
+        kind.mayCountDeliveries()
             ? "redelivery beyond its delivery limit"
             : "delivery counts above 2 and replication, since it is a classic queue");
     if (declared.containsKey(ExistingQueue.DURABLE)) {

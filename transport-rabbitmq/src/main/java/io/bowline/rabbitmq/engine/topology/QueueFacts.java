@@ -30,7 +30,7 @@ public record QueueFacts(
   }
 
   /** The effective value of a setting, by its name in policies: of two limits the stricter. */
-  public Optional<Object> setting(String name) {
+  public Optional<Object> effectiveSetting(String name) {
     Object argument = arguments.get("x-" + name);
     Object policed = policy.get(name);
     if (argument instanceof Number one && policed instanceof Number other) {

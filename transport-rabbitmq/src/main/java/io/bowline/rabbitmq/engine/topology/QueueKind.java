@@ -11,16 +11,16 @@ import java.util.regex.Pattern;
  * What the declaration of a queue reveals, and what follows from it for a consumer. Policies are
  * not visible here. Pure.
  *
- * @param single whether it is known to have a single active consumer
- * @param deadLetters empty unless it is known to have a dead-letter exchange
+ * @param singleActiveConsumer whether it is known to have a single active consumer
+ * @param deadLetterRoute empty unless it is known to have a dead-letter exchange
  * @param temporary whether it is known to be deleted when it has no consumer
  * @param declaredLimit its argument {@code x-delivery-limit}
  * @param replicas how many it was declared with; it has at most one on each node
  */
 public record QueueKind(
     Type type,
-    boolean single,
-    Optional<DeadLetterRoute> deadLetters,
+    boolean singleActiveConsumer,
+    Optional<DeadLetterRoute> deadLetterRoute,
     boolean temporary,
     OptionalLong declaredLimit,
     int replicas) {
@@ -29,9 +29,9 @@ public record QueueKind(
       new QueueKind(Type.UNKNOWN, false, Optional.empty(), false, OptionalLong.empty(), 1);
 
   /** Leaving and joining again can cost a message several deliveries. */
-  private static final int AMPLE_DELIVERIES = 10;
+  private static final int MIN_SAFE_DELIVERY_LIMIT = 10;
 
-  static final String REPLICAS = "x-quorum-initial-group-size";
+  static final String REPLICAS_ARGUMENT = "x-quorum-initial-group-size";
 
   private static final Pattern DEAD_LETTER_ARGUMENT =
       Pattern.compile("inequivalent arg 'x-dead-letter-(exchange|routing-key)'");
@@ -41,7 +41,7 @@ public record QueueKind(
   private static final Version V4_3 = new Version(4, 3, 0);
 
   /** The delivery limit of quorum queues from RabbitMQ 4.0 on. */
-  private static final long DEFAULT_LIMIT = 20;
+  private static final long DEFAULT_DELIVERY_LIMIT = 20;
 
   enum Type {
     QUORUM,
@@ -77,7 +77,7 @@ public record QueueKind(
         arguments.get("x-delivery-limit") instanceof Number limit
             ? OptionalLong.of(limit.longValue())
             : OptionalLong.empty(),
-        arguments.get(REPLICAS) instanceof Number count
+        arguments.get(REPLICAS_ARGUMENT) instanceof Number count
             ? count.intValue()
             : type == Type.QUORUM ? DEFAULT_REPLICAS : 1);
   }
@@ -91,18 +91,18 @@ public record QueueKind(
         ? new QueueKind(
             Type.UNKNOWN,
             false,
-            Optional.of(DeadLetterRoute.UNREAD),
+            Optional.of(DeadLetterRoute.UNREADABLE),
             false,
             OptionalLong.empty(),
             1)
         : UNKNOWN;
   }
 
-  public Replacement replacement(Version server) {
+  public Replacement consumerReplacement(Version server) {
     if (type != Type.QUORUM && type != Type.CLASSIC) {
       return Replacement.NEVER; // a new consumer of a stream skips messages
     }
-    if (!single) {
+    if (!singleActiveConsumer) {
       return Replacement.ALWAYS;
     }
     return type == Type.QUORUM && server.compareTo(V4) >= 0
@@ -111,14 +111,14 @@ public record QueueKind(
   }
 
   /** Whether the queue may count the deliveries of a message, and limit them. */
-  public boolean counts() {
+  public boolean mayCountDeliveries() {
     return type == Type.QUORUM || type == Type.UNKNOWN;
   }
 
   /** Whether the queue's declaration lets it keep messages that consumers return in an outage. */
   public boolean outlastsConsumers() {
     long limit = declaredLimit.orElse(-1);
-    return type != Type.UNKNOWN && !temporary && (limit < 0 || limit >= AMPLE_DELIVERIES);
+    return type != Type.UNKNOWN && !temporary && (limit < 0 || limit >= MIN_SAFE_DELIVERY_LIMIT);
   }
 
   /**
@@ -126,15 +126,17 @@ public record QueueKind(
    * LaneWindow}.
    */
   public boolean needsSorting() {
-    return single && counts();
+    return singleActiveConsumer && mayCountDeliveries();
   }
 
   /**
    * The header that a counting queue writes at every redelivery. It leaves other headers as the
    * publisher wrote them.
    */
-  public static String countHeader(Version server) {
-    return server.compareTo(V4_3) >= 0 ? RabbitMessages.ACQUIRED : RabbitMessages.DELIVERIES;
+  public static String deliveryCountHeader(Version server) {
+    return server.compareTo(V4_3) >= 0
+        ? RabbitMessages.ACQUIRED_COUNT_HEADER
+        : RabbitMessages.DELIVERY_COUNT_HEADER;
   }
 
   /**
@@ -145,8 +147,8 @@ public record QueueKind(
   }
 
   /** How often a message may be returned unless a policy says otherwise; negative for no limit. */
-  public long limit(Version server) {
+  public long deliveryLimit(Version server) {
     boolean byDefault = type == Type.QUORUM && server.compareTo(V4) >= 0;
-    return declaredLimit.orElse(byDefault ? DEFAULT_LIMIT : -1);
+    return declaredLimit.orElse(byDefault ? DEFAULT_DELIVERY_LIMIT : -1);
   }
 }

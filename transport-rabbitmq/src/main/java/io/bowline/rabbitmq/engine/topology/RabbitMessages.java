@@ -31,34 +31,39 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RabbitMessages {
   /** The header with the key, because the routing key is the lane. */
-  public static final String KEY = "bowline-key";
+  public static final String KEY_HEADER = "bowline-key";
 
   /** How often the broker delivered a message before, on quorum queues. */
-  static final String DELIVERIES = "x-delivery-count";
+  static final String DELIVERY_COUNT_HEADER = "x-delivery-count";
 
-  /** The count of deliveries from RabbitMQ 4.3 on, where {@link #DELIVERIES} counts failures. */
-  static final String ACQUIRED = "x-acquired-count";
+  /**
+   * The count of deliveries from RabbitMQ 4.3 on, where {@link #DELIVERY_COUNT_HEADER} counts
+   * failures.
+   */
+  static final String ACQUIRED_COUNT_HEADER = "x-acquired-count";
 
   /** Headers that the broker adds to a delivery. */
-  private static final Set<String> BROKERS = Set.of(DELIVERIES, ACQUIRED);
+  private static final Set<String> BROKER_HEADERS =
+      Set.of(DELIVERY_COUNT_HEADER, ACQUIRED_COUNT_HEADER);
 
-  private static final List<String> RESERVED = List.of(KEY, DELIVERIES, ACQUIRED);
+  private static final List<String> RESERVED_HEADERS =
+      List.of(KEY_HEADER, DELIVERY_COUNT_HEADER, ACQUIRED_COUNT_HEADER);
 
   /**
    * The headers that are sent under another name. RabbitMQ routes copies by {@code CC} and {@code
    * BCC}, and closes the channel if their values are not lists. RabbitMQ 3 takes {@code x-death}
    * for its own record, and drops a message that it shows in a cycle.
    */
-  private static final List<String> ESCAPED = List.of("CC", "BCC", "x-death");
+  private static final List<String> ESCAPED_HEADERS = List.of("CC", "BCC", "x-death");
 
   /** The prefix under which a header is stored that the broker would act on. */
-  private static final String ESCAPED_NAME = "bowline-header:";
+  private static final String ESCAPED_HEADER_PREFIX = "bowline-header:";
 
   /** The prefix of headers with properties of an original. */
-  private static final String CARRIED = "bowline-property:";
+  private static final String PROPERTY_HEADER_PREFIX = "bowline-property:";
 
-  static final int PERSISTENT = 2;
-  private static final int REPLACEMENT = 0xfffd;
+  static final int PERSISTENT_DELIVERY_MODE = 2;
+  private static final int REPLACEMENT_CHARACTER = 0xfffd;
 
   /** The AMQP names of properties. */
   private static final String CONTENT_TYPE = "content-type";
@@ -73,42 +78,44 @@ public final class RabbitMessages {
   public static final String ROUTING_KEY = "routing-key";
 
   /** {@code TOPIC/GROUP} of a {@link NamedQueue} that got the message from another exchange. */
-  public static final String QUEUE_OF = "queue-of";
+  public static final String NAMED_QUEUE_PROPERTY = "queue-of";
 
   /**
    * Properties by which the broker reorders, deletes, refuses or redirects messages, and what
    * follows from them: copies have them in headers.
    */
-  private static final List<String> ACTED_ON =
+  private static final List<String> PROPERTIES_KEPT_IN_HEADERS =
       List.of(
           "priority",
           "expiration",
           "user-id",
           EXCHANGE,
           ROUTING_KEY,
-          QUEUE_OF,
-          RoutingKeys.TAG,
-          RoutingKeys.EARLIER_TAGS);
+          NAMED_QUEUE_PROPERTY,
+          RoutingKeys.TAG_PROPERTY,
+          RoutingKeys.EARLIER_TAGS_PROPERTY);
 
   /** Headers by which a sender sets a property. As headers they also pass through an outbox. */
-  private static final Map<String, BiConsumer<AMQP.BasicProperties.Builder, String>> SETTERS =
-      Map.of(
-          CARRIED + CONTENT_TYPE, AMQP.BasicProperties.Builder::contentType,
-          CARRIED + CONTENT_ENCODING, AMQP.BasicProperties.Builder::contentEncoding,
-          CARRIED + CORRELATION_ID, AMQP.BasicProperties.Builder::correlationId);
+  private static final Map<String, BiConsumer<AMQP.BasicProperties.Builder, String>>
+      PROPERTY_SETTERS_BY_HEADER =
+          Map.of(
+              PROPERTY_HEADER_PREFIX + CONTENT_TYPE, AMQP.BasicProperties.Builder::contentType,
+              PROPERTY_HEADER_PREFIX + CONTENT_ENCODING,
+                  AMQP.BasicProperties.Builder::contentEncoding,
+              PROPERTY_HEADER_PREFIX + CORRELATION_ID, AMQP.BasicProperties.Builder::correlationId);
 
   private RabbitMessages() {}
 
   /** The reason why a message can never be written, or null if it can. */
-  public static @Nullable String objection(Outgoing message) {
-    for (String name : RESERVED) {
+  public static @Nullable String refusalReason(Outgoing message) {
+    for (String name : RESERVED_HEADERS) {
       if (message.headers().containsKey(name)) {
         return "has a header '" + name + "', which this transport or RabbitMQ writes itself";
       }
     }
-    for (String name : SETTERS.keySet()) {
+    for (String name : PROPERTY_SETTERS_BY_HEADER.keySet()) {
       if (message.headers().containsKey(name)
-          && !RabbitNames.fits(message.headers().getOrDefault(name, ""))) {
+          && !RabbitNames.isShortEnough(message.headers().getOrDefault(name, ""))) {
         return "has more than the 255 bytes of an AMQP property in header '" + name + "'";
       }
     }
@@ -119,7 +126,8 @@ public final class RabbitMessages {
    * Builds a message's AMQP properties. Header values are strings, since a {@link LongString} costs
    * the client a buffer of 4 KiB each.
    */
-  public static AMQP.BasicProperties properties(Outgoing message, Map<String, Object> ofRoute) {
+  public static AMQP.BasicProperties toAmqpProperties(
+      Outgoing message, Map<String, Object> routeHeaders) {
     Map<String, Object> headers;
     AMQP.BasicProperties.Builder properties = new AMQP.BasicProperties.Builder();
     if (message.raw().isPresent()) {
@@ -129,34 +137,34 @@ public final class RabbitMessages {
       // original lacked.
       headers.remove(Message.TAG, raw.properties().get(ROUTING_KEY));
       raw.headers().forEach(header -> headers.put(header.name(), header.value().orElse(null)));
-      copy(raw.properties(), properties, headers);
+      copyProperties(raw.properties(), properties, headers);
     } else {
       headers = new LinkedHashMap<>(message.headers());
     }
-    for (String name : ESCAPED) {
+    for (String name : ESCAPED_HEADERS) {
       if (headers.containsKey(name)) {
-        headers.put(ESCAPED_NAME + name, headers.remove(name));
+        headers.put(ESCAPED_HEADER_PREFIX + name, headers.remove(name));
       }
     }
-    SETTERS.forEach(
+    PROPERTY_SETTERS_BY_HEADER.forEach(
         (name, setter) -> {
           if (headers.remove(name) instanceof String value) {
             setter.accept(properties, value);
           }
         });
-    headers.putAll(ofRoute);
+    headers.putAll(routeHeaders);
     if (message.key() != null) {
-      headers.put(KEY, message.key());
+      headers.put(KEY_HEADER, message.key());
     }
-    properties.deliveryMode(PERSISTENT).headers(headers);
+    properties.deliveryMode(PERSISTENT_DELIVERY_MODE).headers(headers);
     // The property is limited to 255 bytes; a longer id is still in the stamp.
-    if (RabbitNames.fits(message.messageId())) {
+    if (RabbitNames.isShortEnough(message.messageId())) {
       properties.messageId(message.messageId());
     }
     return properties.build();
   }
 
-  private static void copy(
+  private static void copyProperties(
       Map<String, String> of, AMQP.BasicProperties.Builder to, Map<String, Object> headers) {
     to.contentType(of.get(CONTENT_TYPE))
         .contentEncoding(of.get(CONTENT_ENCODING))
@@ -168,9 +176,9 @@ public final class RabbitMessages {
     if (seconds != null) {
       to.timestamp(Date.from(Instant.ofEpochSecond(Long.parseLong(seconds))));
     }
-    for (String name : ACTED_ON) {
+    for (String name : PROPERTIES_KEPT_IN_HEADERS) {
       if (of.containsKey(name)) {
-        headers.put(CARRIED + name, of.get(name));
+        headers.put(PROPERTY_HEADER_PREFIX + name, of.get(name));
       }
     }
   }
@@ -180,111 +188,117 @@ public final class RabbitMessages {
    *
    * @param namedFor the group, if it consumes a {@link NamedQueue}
    */
-  public static RawMessage raw(
+  public static RawMessage toRawMessage(
       String topic, @Nullable String namedFor, int lane, Delivery message) {
     AMQP.BasicProperties from = message.getProperties();
     Map<String, String> properties = new HashMap<>();
-    put(properties, CONTENT_TYPE, from.getContentType());
-    put(properties, CONTENT_ENCODING, from.getContentEncoding());
-    put(properties, CORRELATION_ID, from.getCorrelationId());
-    put(properties, REPLY_TO, from.getReplyTo());
-    put(properties, TYPE, from.getType());
-    put(properties, APP_ID, from.getAppId());
-    put(properties, "priority", from.getPriority());
-    put(properties, "expiration", from.getExpiration());
-    put(properties, "user-id", from.getUserId());
+    putIfNotNull(properties, CONTENT_TYPE, from.getContentType());
+    putIfNotNull(properties, CONTENT_ENCODING, from.getContentEncoding());
+    putIfNotNull(properties, CORRELATION_ID, from.getCorrelationId());
+    putIfNotNull(properties, REPLY_TO, from.getReplyTo());
+    putIfNotNull(properties, TYPE, from.getType());
+    putIfNotNull(properties, APP_ID, from.getAppId());
+    putIfNotNull(properties, "priority", from.getPriority());
+    putIfNotNull(properties, "expiration", from.getExpiration());
+    putIfNotNull(properties, "user-id", from.getUserId());
     Date time = from.getTimestamp();
-    put(properties, TIMESTAMP, time == null ? null : time.toInstant().getEpochSecond());
-    RoutingKeys keys = new RoutingKeys(message.getEnvelope(), all(from));
-    if (keys.isSendersChoice(lane)) {
+    putIfNotNull(properties, TIMESTAMP, time == null ? null : time.toInstant().getEpochSecond());
+    RoutingKeys keys = new RoutingKeys(message.getEnvelope(), headersOrEmpty(from));
+    if (keys.isChosenBySender(lane)) {
       properties.put(EXCHANGE, topic);
       properties.put(ROUTING_KEY, message.getEnvelope().getRoutingKey());
     }
     List<RawMessage.Header> headers = new ArrayList<>();
-    all(from)
+    headersOrEmpty(from)
         .forEach(
             (name, value) -> {
-              if (isCarried(name)) {
-                properties.put(name.substring(CARRIED.length()), shown(value));
-              } else if (isProducers(name, from)) {
-                headers.add(new RawMessage.Header(plain(name), Optional.ofNullable(value)));
+              if (isPropertyHeader(name)) {
+                properties.put(name.substring(PROPERTY_HEADER_PREFIX.length()), toText(value));
+              } else if (isProducerHeader(name, from)) {
+                headers.add(new RawMessage.Header(unescapeName(name), Optional.ofNullable(value)));
               }
             });
-    keys.addDoubts(properties);
+    keys.addTagProperties(properties);
     if (namedFor != null && !message.getEnvelope().getExchange().equals(topic)) {
-      properties.put(QUEUE_OF, topic + "/" + namedFor);
+      properties.put(NAMED_QUEUE_PROPERTY, topic + "/" + namedFor);
     }
-    String text = key(from);
+    String text = readKey(from);
     return new RawMessage(
         Optional.ofNullable(text).map(given -> given.getBytes(UTF_8)), headers, true, properties);
   }
 
   /** Whether the {@link #ROUTING_KEY} among these properties is only the name of a queue. */
   public static boolean keyNamesQueue(Map<String, String> properties) {
-    return "".equals(properties.get(RoutingKeys.TAG));
+    return "".equals(properties.get(RoutingKeys.TAG_PROPERTY));
   }
 
   /** Adds the exchanges that a message has passed; a queue stands for the default exchange. */
   public static RawMessage withRoute(RawMessage raw, Delivery message) {
     List<String> passed = new ArrayList<>(List.of(message.getEnvelope().getExchange()));
     for (Map<?, ?> death :
-        DeadLetterRoute.tables(all(message.getProperties()).get(DeadLetterRoute.DEATHS))) {
-      String exchange = shown(death.get(EXCHANGE));
-      passed.add(exchange.isEmpty() ? shown(death.get("queue")) : exchange);
+        DeadLetterRoute.toTables(
+            headersOrEmpty(message.getProperties()).get(DeadLetterRoute.DEATHS_HEADER))) {
+      String exchange = toText(death.get(EXCHANGE));
+      passed.add(exchange.isEmpty() ? toText(death.get("queue")) : exchange);
     }
     Map<String, String> properties = new HashMap<>(raw.properties());
     properties.put(RawMessage.ROUTED_FROM, String.join("\n", passed));
     return new RawMessage(raw.key(), raw.headers(), raw.hasBody(), properties);
   }
 
-  private static void put(Map<String, String> properties, String name, @Nullable Object value) {
+  private static void putIfNotNull(
+      Map<String, String> properties, String name, @Nullable Object value) {
     if (value != null) {
       properties.put(name, value.toString());
     }
   }
 
-  private static boolean isCarried(String header) {
-    return header.startsWith(CARRIED) && ACTED_ON.contains(header.substring(CARRIED.length()));
+  private static boolean isPropertyHeader(String header) {
+    return header.startsWith(PROPERTY_HEADER_PREFIX)
+        && PROPERTIES_KEPT_IN_HEADERS.contains(header.substring(PROPERTY_HEADER_PREFIX.length()));
   }
 
   /** An escaped header gives way to one that the broker has since written under its name. */
-  private static boolean isProducers(String header, AMQP.BasicProperties of) {
-    boolean replaced = isEscaped(header) && all(of).containsKey(plain(header));
-    return !header.equals(KEY) && !BROKERS.contains(header) && !isCarried(header) && !replaced;
+  private static boolean isProducerHeader(String header, AMQP.BasicProperties of) {
+    boolean replaced = isEscaped(header) && headersOrEmpty(of).containsKey(unescapeName(header));
+    return !header.equals(KEY_HEADER)
+        && !BROKER_HEADERS.contains(header)
+        && !isPropertyHeader(header)
+        && !replaced;
   }
 
   private static boolean isEscaped(String header) {
-    return header.startsWith(ESCAPED_NAME)
-        && ESCAPED.contains(header.substring(ESCAPED_NAME.length()));
+    return header.startsWith(ESCAPED_HEADER_PREFIX)
+        && ESCAPED_HEADERS.contains(header.substring(ESCAPED_HEADER_PREFIX.length()));
   }
 
-  private static String plain(String header) {
-    return isEscaped(header) ? header.substring(ESCAPED_NAME.length()) : header;
+  private static String unescapeName(String header) {
+    return isEscaped(header) ? header.substring(ESCAPED_HEADER_PREFIX.length()) : header;
   }
 
   /**
    * The id of a message, or null if it has none that identifies it. The client replaces bytes that
    * are no UTF-8, after which different ids can be equal.
    */
-  public static @Nullable String id(AMQP.BasicProperties properties) {
+  public static @Nullable String readMessageId(AMQP.BasicProperties properties) {
     String id = properties.getMessageId();
-    return id == null || id.isBlank() || id.indexOf(REPLACEMENT) >= 0 ? null : id;
+    return id == null || id.isBlank() || id.indexOf(REPLACEMENT_CHARACTER) >= 0 ? null : id;
   }
 
   /** The key that this transport wrote, or null. */
-  public static @Nullable String key(AMQP.BasicProperties properties) {
-    Object key = all(properties).get(KEY);
-    return key == null ? null : shown(key);
+  public static @Nullable String readKey(AMQP.BasicProperties properties) {
+    Object key = headersOrEmpty(properties).get(KEY_HEADER);
+    return key == null ? null : toText(key);
   }
 
   /** All headers of the producer, as text. */
-  public static Map<String, String> headers(AMQP.BasicProperties properties) {
+  public static Map<String, String> readHeaders(AMQP.BasicProperties properties) {
     Map<String, String> shown = new HashMap<>();
-    all(properties)
+    headersOrEmpty(properties)
         .forEach(
             (name, value) -> {
-              if (isProducers(name, properties)) {
-                shown.put(plain(name), shown(value));
+              if (isProducerHeader(name, properties)) {
+                shown.put(unescapeName(name), toText(value));
               }
             });
     return Collections.unmodifiableMap(shown);
@@ -296,24 +310,24 @@ public final class RabbitMessages {
    *
    * @param header the header in which the queue counts, or null if it does not
    */
-  public static int returns(
+  public static int readReturnCount(
       AMQP.BasicProperties properties, boolean redelivered, @Nullable String header) {
     if (!redelivered) {
       return 0;
     }
-    Object count = header == null ? null : all(properties).get(header);
+    Object count = header == null ? null : headersOrEmpty(properties).get(header);
     long counted = count instanceof Number number ? number.longValue() : 1;
     return (int) Math.max(1, Math.min(counted, GroupQueues.DELIVERY_LIMIT));
   }
 
-  private static Map<String, Object> all(AMQP.BasicProperties properties) {
+  private static Map<String, Object> headersOrEmpty(AMQP.BasicProperties properties) {
     Map<String, Object> headers = properties.getHeaders();
     return headers == null ? Map.of() : headers;
   }
 
   /** Converts a header of any AMQP type to text; lists and tables as Java prints them. */
   @SuppressWarnings("JavaUtilDate") // what the client makes of an AMQP timestamp
-  static String shown(@Nullable Object value) {
+  static String toText(@Nullable Object value) {
     if (value instanceof LongString string) {
       return new String(string.getBytes(), UTF_8);
     }
@@ -324,11 +338,11 @@ public final class RabbitMessages {
       return Instant.ofEpochMilli(date.getTime()).toString();
     }
     if (value instanceof List<?> list) {
-      return list.stream().map(RabbitMessages::shown).toList().toString();
+      return list.stream().map(RabbitMessages::toText).toList().toString();
     }
     if (value instanceof Map<?, ?> table) {
       return table.entrySet().stream()
-          .map(entry -> entry.getKey() + "=" + shown(entry.getValue()))
+          .map(entry -> entry.getKey() + "=" + toText(entry.getValue()))
           .sorted()
           .collect(Collectors.joining(", ", "{", "}"));
     }

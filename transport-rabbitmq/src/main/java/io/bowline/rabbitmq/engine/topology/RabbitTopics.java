@@ -25,28 +25,28 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class RabbitTopics {
-  private static final int MOST_REMEMBERED = 10_000;
+  private static final int MAX_CACHED_TOPICS = 10_000;
 
   private final RequestChannels requests;
   private final RabbitSettings settings;
-  private final Map<String, Topic> remembered = new ConcurrentHashMap<>();
+  private final Map<String, Topic> cachedTopics = new ConcurrentHashMap<>();
 
   /**
    * The type of an exchange is read only where tags are used, since the broker logs each such
    * request as an error.
    */
-  private final Map<String, ExchangeType> types = new ConcurrentHashMap<>();
+  private final Map<String, ExchangeType> cachedExchangeTypes = new ConcurrentHashMap<>();
 
   /**
    * An existing topic.
    *
    * @param lanes the number of lanes
-   * @param ours whether Bowline created it, so that every lane has its own routing key
+   * @param createdByBowline whether Bowline created it, so that every lane has its own routing key
    * @param queue the existing queue that the topic stands for, or null if it is an exchange
    */
-  public record Topic(int lanes, boolean ours, @Nullable String queue) {
-    public Topic(int lanes, boolean ours) {
-      this(lanes, ours, null);
+  public record Topic(int lanes, boolean createdByBowline, @Nullable String queue) {
+    public Topic(int lanes, boolean createdByBowline) {
+      this(lanes, createdByBowline, null);
     }
 
     static Topic ofQueue(String queue) {
@@ -64,58 +64,58 @@ public final class RabbitTopics {
    *
    * @throws TransportException REFUSED if there is no such exchange, UNKNOWN if no answer arrived
    */
-  public Topic find(String topic) {
-    Topic known = known(topic);
-    return known == null ? findAnew(topic) : known;
+  public Topic findTopic(String topic) {
+    Topic known = cachedTopic(topic);
+    return known == null ? reloadTopic(topic) : known;
   }
 
   /** Reads a topic from the broker, not from the cache, since it may have been created again. */
-  public Topic findAnew(String topic) {
-    RabbitNames.check(topic, "");
-    return ask("find topic " + topic, channels -> find(topic, channels));
+  public Topic reloadTopic(String topic) {
+    RabbitNames.requireValidNames(topic, "");
+    return withChannel("find topic " + topic, channels -> loadAndCache(topic, channels));
   }
 
   /** Reads a topic from the broker on these channels, and updates the cache. */
-  private Topic find(String topic, Channels channels) {
+  private Topic loadAndCache(String topic, Channels channels) {
     Topic found;
     try {
-      found = existing(topic, channels);
+      found = requireTopic(topic, channels);
     } catch (TransportException e) {
       if (e.verdict() == Verdict.REFUSED) {
-        forget(topic);
+        evictFromCache(topic);
       }
       throw e;
     }
-    if (remembered.size() >= MOST_REMEMBERED) {
-      remembered.clear();
-      types.clear();
+    if (cachedTopics.size() >= MAX_CACHED_TOPICS) {
+      cachedTopics.clear();
+      cachedExchangeTypes.clear();
     }
-    remembered.put(topic, found);
+    cachedTopics.put(topic, found);
     return found;
   }
 
-  private Topic existing(String topic, Channels channels) {
-    Optional<NamedQueue> queue = settings.mapping().ofTopic(topic).map(NamedQueue::new);
+  private Topic requireTopic(String topic, Channels channels) {
+    Optional<NamedQueue> queue = settings.queueMapping().queueOfTopic(topic).map(NamedQueue::new);
     if (queue.isPresent()) {
-      queue.get().require(channels);
-      if (known(topic) == null) {
-        queue.get().logSending(topic);
+      queue.get().requireExists(channels);
+      if (cachedTopic(topic) == null) {
+        queue.get().logSendingLimitations(topic);
       }
       return Topic.ofQueue(queue.get().name());
     }
-    if (exists(channels, topic)) {
-      return read(channels, topic);
+    if (exchangeExists(channels, topic)) {
+      return readTopic(channels, topic);
     }
-    if (settings.mapping().groupOf(topic, topic).isEmpty()) {
-      throw missing(topic);
+    if (settings.queueMapping().groupOf(topic, topic).isEmpty()) {
+      throw missingTopicFailure(topic);
     }
-    new NamedQueue(topic).require(channels); // a queue consumed under its own name
+    new NamedQueue(topic).requireExists(channels); // a queue consumed under its own name
     return Topic.ofQueue(topic);
   }
 
   /** Until a cluster is given a name, each node answers with its own, such as rabbit@host. */
   public Cluster cluster() {
-    String name = ask("name its cluster", Channels::clusterName);
+    String name = withChannel("name its cluster", Channels::clusterName);
     Set<String> ids = name.isEmpty() ? Set.of() : Set.of(name);
     return new Cluster(
         settings.vhost().equals("/") ? "" : settings.vhost(),
@@ -129,58 +129,61 @@ public final class RabbitTopics {
   }
 
   /** The cached topic, or null. */
-  public @Nullable Topic known(String topic) {
-    return remembered.get(topic);
+  public @Nullable Topic cachedTopic(String topic) {
+    return cachedTopics.get(topic);
   }
 
   /** Removes a topic from the cache. */
-  public void forget(String topic) {
-    remembered.remove(topic);
-    types.remove(topic);
+  public void evictFromCache(String topic) {
+    cachedTopics.remove(topic);
+    cachedExchangeTypes.remove(topic);
   }
 
   /** The cached type of an exchange, or null. */
-  public @Nullable ExchangeType knownType(String topic) {
-    return types.get(topic);
+  public @Nullable ExchangeType cachedExchangeType(String topic) {
+    return cachedExchangeTypes.get(topic);
   }
 
   /** Asks the broker for the type of an exchange that exists. */
-  public ExchangeType findType(String topic) {
-    ExchangeType type = ask("read exchange " + topic, channels -> ExchangeType.of(channels, topic));
-    types.put(topic, type);
+  public ExchangeType loadExchangeType(String topic) {
+    ExchangeType type =
+        withChannel(
+            "read exchange " + topic, channels -> ExchangeType.readFromBroker(channels, topic));
+    cachedExchangeTypes.put(topic, type);
     return type;
   }
 
   /** Runs requests on a channel of the consuming connection, which no alarm blocks. */
-  public <T> T ask(String what, Function<Channels, T> question) {
-    return requests.ask(what, question);
+  public <T> T withChannel(String operation, Function<Channels, T> question) {
+    return requests.withChannel(operation, question);
   }
 
-  /** Sends one request, as {@link Channels#run} does. */
-  public void run(String what, Channels.Question request) {
-    ask(
-        what,
+  /** Sends one request, as {@link Channels#runRequest} does. */
+  public void runRequest(String operation, Channels.Question request) {
+    withChannel(
+        operation,
         channels -> {
-          channels.run(what, request);
+          channels.runRequest(operation, request);
           return true;
         });
   }
 
   /** The lanes of a topic whose exchange exists. */
-  public Topic read(Channels channels, String topic) {
-    if (!exists(channels, RabbitNames.claim(topic))) {
-      return new Topic(settings.foreignLanes(), false);
+  public Topic readTopic(Channels channels, String topic) {
+    if (!exchangeExists(channels, RabbitNames.claimExchange(topic))) {
+      return new Topic(settings.foreignExchangeLanes(), false);
     }
-    return new Topic(count(lane -> exists(channels, RabbitNames.marker(topic, lane))), true);
+    return new Topic(
+        countLanes(lane -> exchangeExists(channels, RabbitNames.laneMarker(topic, lane))), true);
   }
 
-  public boolean exists(Channels channels, String exchange) {
+  public boolean exchangeExists(Channels channels, String exchange) {
     return channels.exists(
         "look for exchange " + exchange, channel -> channel.exchangeDeclarePassive(exchange));
   }
 
   /** Finds the number of lanes, which have no gaps, by doubling and then halving. */
-  static int count(IntPredicate exists) {
+  static int countLanes(IntPredicate exists) {
     int known = 0;
     int missing = 1;
     while (missing <= TopicSpec.MAX_LANES && exists.test(missing - 1)) {
@@ -199,7 +202,7 @@ public final class RabbitTopics {
     return Math.max(1, known);
   }
 
-  private TransportException missing(String topic) {
+  private TransportException missingTopicFailure(String topic) {
     return new TransportException(
         Verdict.REFUSED,
         "Topic '%s': no exchange of that name in virtual host %s of %s; create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, or admin().ensure(…)"

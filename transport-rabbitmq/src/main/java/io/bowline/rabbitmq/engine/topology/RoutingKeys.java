@@ -18,70 +18,75 @@ import java.util.regex.Pattern;
  */
 record RoutingKeys(Envelope envelope, Map<String, Object> headers) {
   /** The property that core prefers to the routing key. It is blank if that key is no tag. */
-  static final String TAG = "tag";
+  static final String TAG_PROPERTY = "tag";
 
   /** The property with the tags that a moved message may have had, one on each line. */
-  static final String EARLIER_TAGS = "earlier-tags";
+  static final String EARLIER_TAGS_PROPERTY = "earlier-tags";
 
   /** An entry among the earlier tags which says that the message may have had any tag. */
-  private static final String UNKNOWN = "#";
+  private static final String ANY_TAG = "#";
 
-  private static final Pattern LANE = Pattern.compile("0|[1-9]\\d{0,3}");
+  private static final Pattern LANE_KEY_PATTERN = Pattern.compile("0|[1-9]\\d{0,3}");
 
   /** False for a key that Bowline chose: a lane of this or another topic, or a replay's queue. */
-  boolean isSendersChoice(int lane) {
+  boolean isChosenBySender(int lane) {
     String key = envelope.getRoutingKey();
     if (key.equals(RabbitNames.routingKey(lane))) {
       return false;
     }
-    if (namesQueue()) {
+    if (isKeyAQueueName()) {
       return !headers.containsKey(DeadLetterHeaders.REPLAY_RUN);
     }
-    return !isStamped() || !LANE.matcher(key).matches() || key.equals(tagHeader());
+    return !isStamped() || !LANE_KEY_PATTERN.matcher(key).matches() || key.equals(tagHeader());
   }
 
-  /** Adds {@link #TAG} and {@link #EARLIER_TAGS} to properties that have the original's key. */
-  void addDoubts(Map<String, String> properties) {
+  /**
+   * Adds {@link #TAG_PROPERTY} and {@link #EARLIER_TAGS_PROPERTY} to properties that have the
+   * original's key.
+   */
+  void addTagProperties(Map<String, String> properties) {
     boolean keyIsQueue =
-        namesQueue() && envelope.getRoutingKey().equals(properties.get(RabbitMessages.ROUTING_KEY));
+        isKeyAQueueName()
+            && envelope.getRoutingKey().equals(properties.get(RabbitMessages.ROUTING_KEY));
     if (keyIsQueue) {
-      properties.put(TAG, "");
+      properties.put(TAG_PROPERTY, "");
     }
-    Set<String> earlier = new TreeSet<>(properties.getOrDefault(EARLIER_TAGS, "").lines().toList());
+    Set<String> earlier =
+        new TreeSet<>(properties.getOrDefault(EARLIER_TAGS_PROPERTY, "").lines().toList());
     // A dead letter has a stamp too, even if another client sent its original.
     boolean sentByBowline = isStamped() && !headers.containsKey(DeadLetterHeaders.TOPIC);
     if (tagHeader().isBlank() && !sentByBowline) {
-      earlier.addAll(keyIsQueue ? List.of(UNKNOWN) : keysAtDeaths());
-    } else if (!keyIsQueue && !tagHeader().isBlank() && !keysAtDeaths().isEmpty()) {
+      earlier.addAll(keyIsQueue ? List.of(ANY_TAG) : keysBeforeDeadLettering());
+    } else if (!keyIsQueue && !tagHeader().isBlank() && !keysBeforeDeadLettering().isEmpty()) {
       earlier.add(tagHeader());
-      earlier.addAll(keysAtDeaths());
+      earlier.addAll(keysBeforeDeadLettering());
     }
     if (!earlier.isEmpty()) {
-      properties.put(EARLIER_TAGS, String.join("\n", earlier));
+      properties.put(EARLIER_TAGS_PROPERTY, String.join("\n", earlier));
     }
   }
 
   /** The other routing keys that the message had when a queue dead-lettered it. */
-  private Set<String> keysAtDeaths() {
+  private Set<String> keysBeforeDeadLettering() {
     Set<String> keys = new TreeSet<>();
-    for (Map<?, ?> death : DeadLetterRoute.tables(headers.get(DeadLetterRoute.DEATHS))) {
+    for (Map<?, ?> death : DeadLetterRoute.toTables(headers.get(DeadLetterRoute.DEATHS_HEADER))) {
       if (death.get("routing-keys") instanceof List<?> all && !all.isEmpty()) {
-        keys.add(RabbitMessages.shown(all.get(0))); // the others are from the header CC
+        keys.add(RabbitMessages.toText(all.get(0))); // the others are from the header CC
       }
     }
     keys.remove(envelope.getRoutingKey());
     if (!keys.isEmpty() && tagHeader().isBlank() && cameToItsFirstQueueByName()) {
-      keys.add(UNKNOWN);
+      keys.add(ANY_TAG);
     }
     return keys;
   }
 
   private boolean cameToItsFirstQueueByName() {
     Object exchange = headers.get("x-first-death-exchange");
-    return exchange != null && RabbitMessages.shown(exchange).equals(RabbitNames.DEFAULT_EXCHANGE);
+    return exchange != null && RabbitMessages.toText(exchange).equals(RabbitNames.DEFAULT_EXCHANGE);
   }
 
-  private boolean namesQueue() {
+  private boolean isKeyAQueueName() {
     return envelope.getExchange().equals(RabbitNames.DEFAULT_EXCHANGE);
   }
 
@@ -90,6 +95,6 @@ record RoutingKeys(Envelope envelope, Map<String, Object> headers) {
   }
 
   private String tagHeader() {
-    return RabbitMessages.shown(headers.get(Message.TAG));
+    return RabbitMessages.toText(headers.get(Message.TAG));
   }
 }

@@ -20,35 +20,37 @@ import org.slf4j.LoggerFactory;
  * exchanges, and those with several lanes, route by lane. An instance serves one subscription.
  *
  * <p>Bindings are only added, so that no member, rollback or race takes away what another member
- * wants; consumers filter the rest. So only a new queue can do without {@link GroupQueues#ALL}.
- * AMQP cannot list bindings: an exchange, which is deleted with the queue, marks such a queue.
+ * wants; consumers filter the rest. So only a new queue can do without {@link
+ * GroupQueues#MATCH_ALL_KEY}. AMQP cannot list bindings: an exchange, which is deleted with the
+ * queue, marks such a queue.
  */
 public final class TagBindings {
   private static final Logger log = LoggerFactory.getLogger(TagBindings.class);
 
   /** The key by which replays of earlier versions reach a queue that is not bound for their tag. */
-  private static final String REPLAYS = "bowline.replay.for.one.group";
+  private static final String LEGACY_REPLAY_KEY = "bowline.replay.for.one.group";
 
   private final RabbitTopics topics;
   private final boolean routesByTag;
-  private final boolean byLanes;
+  private final boolean routesByLane;
   private final String exchange;
   private final TagFilter filter;
   private final ExchangeType type;
   private final String queue;
-  private final String marker;
+  private final String markerExchange;
 
   public TagBindings(
       RabbitTopics topics, Topic topic, String group, String exchange, TagFilter filter) {
-    RabbitNames.check(exchange, group);
+    RabbitNames.requireValidNames(exchange, group);
     this.topics = topics;
-    this.routesByTag = !topic.ours() && topic.lanes() == 1 && topic.queue() == null;
-    this.byLanes = !topic.ours() && topic.lanes() > 1;
+    this.routesByTag = !topic.createdByBowline() && topic.lanes() == 1 && topic.queue() == null;
+    this.routesByLane = !topic.createdByBowline() && topic.lanes() > 1;
     this.exchange = exchange;
     this.filter = filter;
-    this.type = routesByTag && !filter.passesAll() ? topics.findType(exchange) : ExchangeType.OTHER;
+    this.type =
+        routesByTag && !filter.passesAll() ? topics.loadExchangeType(exchange) : ExchangeType.OTHER;
     this.queue = RabbitNames.queue(exchange, group, 0);
-    this.marker = RabbitNames.filtered(exchange, group);
+    this.markerExchange = RabbitNames.tagFilterMarker(exchange, group);
   }
 
   /** Whether the patterns alone route all that this member needs. */
@@ -64,22 +66,24 @@ public final class TagBindings {
    * @return whether the queue is missing, and is to be bound by tags only
    */
   public boolean markIfNew() {
-    return patternsSuffice() && topics.ask("look for queue " + queue, this::markIfNew);
+    return patternsSuffice() && topics.withChannel("look for queue " + queue, this::markIfNew);
   }
 
   private boolean markIfNew(Channels channels) {
     boolean missing = channels.isDeleted(queue);
     if (missing) {
-      channels.run(
-          "declare exchange " + marker,
-          on -> on.exchangeDeclare(marker, BuiltinExchangeType.FANOUT, true, true, true, Map.of()));
+      channels.runRequest(
+          "declare exchange " + markerExchange,
+          on ->
+              on.exchangeDeclare(
+                  markerExchange, BuiltinExchangeType.FANOUT, true, true, true, Map.of()));
     }
     return missing;
   }
 
   /** Adds the bindings that this member needs; returns whether the queue may lack other tags. */
-  public boolean extend(QueueKind kind) {
-    if (byLanes && !filter.passesAll()) {
+  public boolean addBindings(QueueKind kind) {
+    if (routesByLane && !filter.passesAll()) {
       log.warn(
           "Queue {} gets no messages of other clients by {}, since the address gives exchange {}"
               + " several lanes: bind their routing keys yourself, or use one lane",
@@ -87,15 +91,16 @@ public final class TagBindings {
           filter,
           exchange);
     }
-    return routesByTag && topics.ask("bind queue " + queue, channels -> extend(channels, kind));
+    return routesByTag
+        && topics.withChannel("bind queue " + queue, channels -> addBindings(channels, kind));
   }
 
-  private boolean extend(Channels channels, QueueKind kind) {
+  private boolean addBindings(Channels channels, QueueKind kind) {
     boolean marked = isMarked(channels);
     // On a direct exchange, messages of other clients arrive only by their own keys.
     boolean mayBeDirect = type == ExchangeType.DIRECT || type == ExchangeType.UNREAD;
-    if (marked || (mayBeDirect && kind.single())) {
-      filter.patterns().forEach(pattern -> bind(channels, exchange, pattern));
+    if (marked || (mayBeDirect && kind.singleActiveConsumer())) {
+      filter.patterns().forEach(pattern -> bindQueue(channels, exchange, pattern));
     }
     if (type == ExchangeType.DIRECT && !filter.isExact()) {
       log.warn(
@@ -105,15 +110,15 @@ public final class TagBindings {
           filter,
           exchange);
     }
-    if (!marked || !holdMarker(channels)) {
+    if (!marked || !tryBindMarker(channels)) {
       return false;
     }
     if (patternsSuffice()) {
-      bind(channels, exchange, REPLAYS);
+      bindQueue(channels, exchange, LEGACY_REPLAY_KEY);
       return true;
     }
-    bind(channels, exchange, RabbitNames.routingKey(0));
-    bind(channels, exchange, GroupQueues.ALL);
+    bindQueue(channels, exchange, RabbitNames.routingKey(0));
+    bindQueue(channels, exchange, GroupQueues.MATCH_ALL_KEY);
     log.warn(
         "Queue {} was bound by tags, and is now bound by '#' too, since this member needs all"
             + " messages. If exchange {} is a topic exchange, it returns none from now on, and"
@@ -124,9 +129,9 @@ public final class TagBindings {
   }
 
   /** Makes the marker last as long as the queue; false if another member has just deleted it. */
-  private boolean holdMarker(Channels channels) {
+  private boolean tryBindMarker(Channels channels) {
     try {
-      bind(channels, marker, "");
+      bindQueue(channels, markerExchange, "");
       return true;
     } catch (TransportException failure) {
       if (isMarked(channels)) {
@@ -142,13 +147,13 @@ public final class TagBindings {
    */
   private boolean unmarkIfIdle(Channels channels) {
     boolean[] idle = {false};
-    channels.run(
-        "delete exchange " + marker,
+    channels.runRequest(
+        "delete exchange " + markerExchange,
         on -> {
           AMQP.Queue.DeclareOk seen = on.queueDeclarePassive(queue);
           idle[0] = seen.getMessageCount() == 0 && seen.getConsumerCount() == 0;
           if (idle[0]) {
-            on.exchangeDelete(marker);
+            on.exchangeDelete(markerExchange);
           }
         });
     return idle[0];
@@ -159,18 +164,19 @@ public final class TagBindings {
    */
   private boolean isMarked(Channels channels) {
     try {
-      channels.attempt(on -> on.exchangeDeclarePassive(marker));
+      channels.attemptRequest(on -> on.exchangeDeclarePassive(markerExchange));
       return true;
     } catch (IOException | ShutdownSignalException e) {
-      int code = RabbitVerdicts.code(e).orElse(0);
+      int code = RabbitVerdicts.replyCode(e).orElse(0);
       if (code != AMQP.NOT_FOUND && code != AMQP.ACCESS_REFUSED) {
-        throw RabbitVerdicts.asking("look for exchange " + marker, e);
+        throw RabbitVerdicts.requestFailure("look for exchange " + markerExchange, e);
       }
       return false;
     }
   }
 
-  private void bind(Channels channels, String to, String key) {
-    channels.run("bind queue " + queue + " to exchange " + to, on -> on.queueBind(queue, to, key));
+  private void bindQueue(Channels channels, String to, String key) {
+    channels.runRequest(
+        "bind queue " + queue + " to exchange " + to, on -> on.queueBind(queue, to, key));
   }
 }

@@ -35,7 +35,7 @@ final class ClusterFindingsTest {
   private static Finding finding(
       String check, List<NodeFacts> nodes, QueueFacts queue, String version) {
     return new ClusterFindings("t", Fact.of(List.of(queue)), Fact.of(nodes), Fact.of(version))
-        .all(Fact.of(Optional.empty())).stream()
+        .checkAll(Fact.of(Optional.empty())).stream()
             .filter(one -> one.check().name().equals(check))
             .findFirst()
             .orElseThrow();

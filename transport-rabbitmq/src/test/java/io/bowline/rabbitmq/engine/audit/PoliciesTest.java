@@ -44,7 +44,8 @@ final class PoliciesTest {
                 policy("any", "queues", 1, 1),
                 policy("exchanges", "exchanges", 9, 4)));
     assertEquals(
-        limit(expected), new Policies(NO_POLICIES, ofOperators, Map.of()).ofQueue(queue(type)));
+        limit(expected),
+        new Policies(NO_POLICIES, ofOperators, Map.of()).queueSettings(queue(type)));
   }
 
   @Test
@@ -54,8 +55,8 @@ final class PoliciesTest {
             new Json(List.of(policy("chosen", "all", 0, 7))),
             new Json(List.of(policy("one", "all", 1, 1), policy("other", "all", 1, 2))),
             CHOSEN);
-    assertThrows(Policies.Undecided.class, () -> policies.ofQueue(queue("quorum")));
-    assertEquals(limit(7), policies.ofQueueAtLeastByUsers(queue("quorum")));
+    assertThrows(Policies.Undecided.class, () -> policies.queueSettings(queue("quorum")));
+    assertEquals(limit(7), policies.userPolicySettings(queue("quorum")));
   }
 
   @Test
@@ -63,22 +64,22 @@ final class PoliciesTest {
     Map<String, Object> mirrored = new HashMap<>(policy("mirrored", "all", 0, 1));
     mirrored.put("definition", Map.of("ha-mode", "all"));
     Policies policies = new Policies(NO_POLICIES, new Json(List.of(mirrored)), Map.of());
-    assertEquals(Map.of("ha-mode", "all"), policies.ofQueue(queue("classic")));
-    assertThrows(Policies.Undecided.class, () -> policies.ofQueue(queue("quorum")));
+    assertEquals(Map.of("ha-mode", "all"), policies.queueSettings(queue("classic")));
+    assertThrows(Policies.Undecided.class, () -> policies.queueSettings(queue("quorum")));
   }
 
   @Test
   void ofThePoliciesOfUsersOnlyTheChosenOneCounts() {
     Json ofUsers = new Json(List.of(policy("chosen", "all", 1, 2), policy("higher", "all", 2, 1)));
     Json queue = queue("quorum");
-    assertEquals(limit(2), new Policies(ofUsers, NO_POLICIES, CHOSEN).ofQueue(queue));
-    assertEquals(Map.of(), new Policies(ofUsers, NO_POLICIES, Map.of()).ofQueue(queue));
+    assertEquals(limit(2), new Policies(ofUsers, NO_POLICIES, CHOSEN).queueSettings(queue));
+    assertEquals(Map.of(), new Policies(ofUsers, NO_POLICIES, Map.of()).queueSettings(queue));
   }
 
   @Test
   void aChosenPolicyThatIsNotListedIsNotTakenForAnEmptyOne() {
     Policies policies = new Policies(NO_POLICIES, NO_POLICIES, CHOSEN);
-    assertThrows(IllegalArgumentException.class, () -> policies.ofQueue(queue("quorum")));
+    assertThrows(IllegalArgumentException.class, () -> policies.queueSettings(queue("quorum")));
   }
 
   @ParameterizedTest
@@ -89,6 +90,6 @@ final class PoliciesTest {
             new Json(List.of(policy("chosen", "queues", 0, ofUser))),
             new Json(List.of(policy("operator", "queues", 0, ofOperator))),
             CHOSEN);
-    assertEquals(limit(expected), policies.ofQueue(queue("quorum")));
+    assertEquals(limit(expected), policies.queueSettings(queue("quorum")));
   }
 }

@@ -23,7 +23,10 @@ final class QueueFindingsTest {
 
   private static Finding finding(String name, QueueFacts... queues) {
     return new QueueFindings("t", queues.length, Fact.of(List.of(queues)))
-        .all().stream().filter(one -> one.check().name().equals(name)).findFirst().orElseThrow();
+        .checkAll().stream()
+            .filter(one -> one.check().name().equals(name))
+            .findFirst()
+            .orElseThrow();
   }
 
   private static Finding members(QueueFacts... queues) {
@@ -87,9 +90,9 @@ final class QueueFindingsTest {
             Map.of("x-max-length", 10, "x-overflow", "drop-head"),
             Map.of("max-length", 5, "overflow", "reject-publish", "expires", 7),
             List.of());
-    assertEquals(Optional.of(5L), both.setting("max-length"));
-    assertEquals(Optional.of("drop-head"), both.setting("overflow"));
-    assertEquals(Optional.of(7), both.setting("expires"));
-    assertEquals(Optional.empty(), both.setting("message-ttl"));
+    assertEquals(Optional.of(5L), both.effectiveSetting("max-length"));
+    assertEquals(Optional.of("drop-head"), both.effectiveSetting("overflow"));
+    assertEquals(Optional.of(7), both.effectiveSetting("expires"));
+    assertEquals(Optional.empty(), both.effectiveSetting("message-ttl"));
   }
 }

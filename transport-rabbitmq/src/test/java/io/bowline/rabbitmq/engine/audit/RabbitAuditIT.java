@@ -257,7 +257,7 @@ final class RabbitAuditIT {
     Finding version = audit(topic).finding("version");
     String number = server.origin().replaceFirst(".* ", "");
     assertEquals("RabbitMQ " + number, version.read());
-    boolean known = !KnownBug.of(Version.parse(number).orElseThrow()).isEmpty();
+    boolean known = !KnownBug.affecting(Version.parse(number).orElseThrow()).isEmpty();
     assertEquals(known ? Status.FAIL : Status.PASS, version.status());
   }
 

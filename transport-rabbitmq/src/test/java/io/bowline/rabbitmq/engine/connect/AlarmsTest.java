@@ -14,11 +14,11 @@ final class AlarmsTest {
 
   @Test
   void eachAlarmIsReportedAndEndedByItsName() {
-    alarms.raised("low on memory");
+    alarms.onRaised("low on memory");
     assertEquals("low on memory", alarms.reason());
-    alarms.raised("low on memory & disk");
-    alarms.raised("low on disk");
-    alarms.over();
+    alarms.onRaised("low on memory & disk");
+    alarms.onRaised("low on disk");
+    alarms.clear();
     assertNull(alarms.reason());
     assertEquals(
         List.of(
@@ -33,9 +33,9 @@ final class AlarmsTest {
 
   @Test
   void anotherReasonIsAnAlarmToo() {
-    alarms.raised("out of patience");
-    alarms.over();
-    alarms.over();
+    alarms.onRaised("out of patience");
+    alarms.clear();
+    alarms.clear();
     assertEquals(List.of("blocked alarm", "unblocked alarm"), events.all());
   }
 }

@@ -233,9 +233,10 @@ final class RabbitSendingIT {
   @Test
   void aHalfMadeTopicIsCompletedByItsOwnNumberOnly() throws IOException {
     // As a crash of ensure leaves it, or the other of two that run at once.
-    Map<String, Object> claim = Map.of("alternate-exchange", RabbitNames.marker(env.topic(), 5));
-    declareInternal(RabbitNames.claim(env.topic()), claim);
-    declareInternal(RabbitNames.marker(env.topic(), 5), Map.of());
+    Map<String, Object> claim =
+        Map.of("alternate-exchange", RabbitNames.laneMarker(env.topic(), 5));
+    declareInternal(RabbitNames.claimExchange(env.topic()), claim);
+    declareInternal(RabbitNames.laneMarker(env.topic(), 5), Map.of());
     TransportException refused = assertThrows(TransportException.class, () -> env.ensure(3));
     assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
     env.ensure(6);

@@ -27,11 +27,11 @@ final class RabbitSettingsTest {
     assertEquals("/", settings.vhost());
     assertEquals(10, settings.heartbeatSeconds());
     assertEquals(16 << 20, settings.maxMessageBytes());
-    assertEquals(2000, settings.prefetch());
+    assertEquals(2000, settings.maxPrefetch());
     assertEquals(Duration.ofSeconds(10), settings.rpcTimeout());
     assertEquals("bowline", settings.connectionName());
-    assertEquals(1, settings.foreignLanes());
-    assertEquals(Optional.empty(), settings.queuesExpire());
+    assertEquals(1, settings.foreignExchangeLanes());
+    assertEquals(Optional.empty(), settings.queueExpiry());
   }
 
   @Test
@@ -81,10 +81,11 @@ final class RabbitSettingsTest {
             "amqps://a,b:1?ssl.trust.store=ca.pem&ssl.trust.store.type=pem"
                 + "&ssl.key.store=me.p12&ssl.key.store.password=hunter2&sasl.mechanism=external");
     assertEquals(List.of("a:5671", "b:1"), settings.hostNames());
-    assertTrue(settings.tls() && settings.verifyHostname() && settings.external());
+    assertTrue(
+        settings.usesTls() && settings.verifiesHostname() && settings.usesCertificateLogin());
     assertEquals("ssl.trust.store=ca.pem (PEM)", String.valueOf(settings.trustStore()));
     assertEquals("ssl.key.store=me.p12 (PKCS12)", String.valueOf(settings.keyStore()));
-    assertFalse(settings("amqps://a?ssl.verify.hostname=false").verifyHostname());
+    assertFalse(settings("amqps://a?ssl.verify.hostname=false").verifiesHostname());
   }
 
   @Test
@@ -100,8 +101,8 @@ final class RabbitSettingsTest {
 
   @Test
   void hostsAreTriedInRandomOrderUnlessAskedOtherwise() {
-    assertFalse(settings("rabbitmq://a,b").listedOrder());
-    assertTrue(settings("rabbitmq://a,b?address.order=listed").listedOrder());
+    assertFalse(settings("rabbitmq://a,b").triesHostsInOrder());
+    assertTrue(settings("rabbitmq://a,b?address.order=listed").triesHostsInOrder());
     refusal("rabbitmq://a,b?address.order=first");
   }
 

@@ -28,7 +28,7 @@ final class RabbitTlsTest {
   void storesOfEveryKindAreRead() throws IOException {
     String password = CERTIFICATES.password();
     assertNotNull(
-        RabbitTls.context(
+        RabbitTls.createContext(
             store(CERTIFICATES.trustStore(), "PKCS12", password),
             store(CERTIFICATES.client().keyStore(), "PKCS12", password)));
     Path both = folder.resolve("client.pem");
@@ -37,8 +37,9 @@ final class RabbitTlsTest {
         Files.readString(CERTIFICATES.client().key())
             + Files.readString(CERTIFICATES.client().certificate()));
     assertNotNull(
-        RabbitTls.context(store(CERTIFICATES.authority(), "PEM", ""), store(both, "PEM", "")));
-    assertNotNull(RabbitTls.context(null, null));
+        RabbitTls.createContext(
+            store(CERTIFICATES.authority(), "PEM", ""), store(both, "PEM", "")));
+    assertNotNull(RabbitTls.createContext(null, null));
   }
 
   @Test
@@ -81,7 +82,7 @@ final class RabbitTlsTest {
 
   private static String refusal(KeyStoreFile store) {
     TransportException refused =
-        assertThrows(TransportException.class, () -> RabbitTls.context(store, null));
+        assertThrows(TransportException.class, () -> RabbitTls.createContext(store, null));
     assertEquals(Verdict.REFUSED, refused.verdict());
     return String.valueOf(refused.getMessage());
   }

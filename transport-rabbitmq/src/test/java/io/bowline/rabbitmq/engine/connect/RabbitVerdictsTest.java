@@ -24,34 +24,37 @@ final class RabbitVerdictsTest {
   @Test
   void tooLargeIsRefusedForTheLargeOneOnly() {
     var reason = Signals.channel(406, Signals.LARGER_THAN_10);
-    holds(Verdict.REFUSED, RabbitVerdicts.cut(Messages.sized(11), reason));
-    holds(Verdict.UNKNOWN, RabbitVerdicts.cut(Messages.sized(10), reason));
-    assertEquals(OptionalInt.of(10), RabbitVerdicts.largestTaken(reason));
+    holds(Verdict.REFUSED, RabbitVerdicts.channelEndedFailure(Messages.sized(11), reason));
+    holds(Verdict.UNKNOWN, RabbitVerdicts.channelEndedFailure(Messages.sized(10), reason));
+    assertEquals(OptionalInt.of(10), RabbitVerdicts.parseMaxBodyBytes(reason));
     assertEquals(
         OptionalInt.of(5),
-        RabbitVerdicts.largestTaken(
+        RabbitVerdicts.parseMaxBodyBytes(
             Signals.channel(406, "message size 7 is larger than max size 5")));
     assertEquals(
         OptionalInt.empty(),
-        RabbitVerdicts.largestTaken(Signals.channel(404, Signals.LARGER_THAN_10)));
+        RabbitVerdicts.parseMaxBodyBytes(Signals.channel(404, Signals.LARGER_THAN_10)));
   }
 
   @Test
   void theExchangeOfARefusalIsRead() {
     String text = "ACCESS_REFUSED - write access to exchange 'orders' in vhost '/' refused";
-    assertTrue(RabbitVerdicts.names(Signals.channel(403, text), "orders"));
-    assertFalse(RabbitVerdicts.names(Signals.channel(403, text), "order"));
-    assertFalse(RabbitVerdicts.names(Signals.channel(406, text), "orders"));
+    assertTrue(RabbitVerdicts.isCausedByExchange(Signals.channel(403, text), "orders"));
+    assertFalse(RabbitVerdicts.isCausedByExchange(Signals.channel(403, text), "order"));
+    assertFalse(RabbitVerdicts.isCausedByExchange(Signals.channel(406, text), "orders"));
   }
 
   @Test
   void aRequestIsRefusedOnlyIfTheBrokerRefusedIt() {
     for (int code : new int[] {403, 404, 405, 406}) {
       holds(
-          Verdict.REFUSED, RabbitVerdicts.asking("x", new IOException(Signals.channel(code, "t"))));
+          Verdict.REFUSED,
+          RabbitVerdicts.requestFailure("x", new IOException(Signals.channel(code, "t"))));
     }
-    holds(Verdict.UNKNOWN, RabbitVerdicts.asking("x", new IOException(Signals.channel(541, "t"))));
-    holds(Verdict.UNKNOWN, RabbitVerdicts.asking("x", new IOException("gone")));
+    holds(
+        Verdict.UNKNOWN,
+        RabbitVerdicts.requestFailure("x", new IOException(Signals.channel(541, "t"))));
+    holds(Verdict.UNKNOWN, RabbitVerdicts.requestFailure("x", new IOException("gone")));
   }
 
   @Test
@@ -59,7 +62,8 @@ final class RabbitVerdictsTest {
     Map<String, Exception> seen = new LinkedHashMap<>();
     seen.put("a:5672", new ConnectException("Connection refused"));
     seen.put("b:5672", new IOException(Signals.connection(403, "ACCESS_REFUSED")));
-    TransportException failure = ConnectFailures.failure("[a, b]", new NoHostException(seen));
+    TransportException failure =
+        ConnectFailures.toTransportException("[a, b]", new NoHostException(seen));
     holds(Verdict.REFUSED, failure);
     String text = String.valueOf(failure.getMessage());
     assertTrue(text.contains("403 ACCESS_REFUSED"), text);
@@ -70,7 +74,8 @@ final class RabbitVerdictsTest {
     Map<String, Exception> seen = new LinkedHashMap<>();
     seen.put("a:5672", new ConnectException("Connection refused"));
     seen.put("b:5672", new IOException("No route"));
-    TransportException failure = ConnectFailures.failure("[a, b]", new NoHostException(seen));
+    TransportException failure =
+        ConnectFailures.toTransportException("[a, b]", new NoHostException(seen));
     holds(Verdict.UNKNOWN, failure);
     String text = String.valueOf(failure.getMessage());
     assertTrue(text.contains("a:5672 ConnectException") && text.contains("b:5672 IO"), text);
@@ -78,7 +83,7 @@ final class RabbitVerdictsTest {
 
   @Test
   void everyFailureNamesItsMessageAndPlace() {
-    String text = String.valueOf(RabbitVerdicts.nacked(MESSAGE).getMessage());
+    String text = String.valueOf(RabbitVerdicts.nackFailure(MESSAGE).getMessage());
     assertTrue(text.startsWith("Message m-1 to orders, lane 3,"), text);
   }
 

@@ -118,26 +118,31 @@ final class VerdictRuleTest {
   private static Stream<TransportException> failures(VerdictRule row) {
     return switch (row) {
       case ACKED -> Stream.of();
-      case UNROUTABLE -> Stream.of(RabbitVerdicts.returned(MESSAGE, 312, "NO_ROUTE"));
-      case UNBOUND_TAG -> Stream.of(RabbitVerdicts.unboundTag(MESSAGE));
-      case RETURNED -> Stream.of(RabbitVerdicts.returned(MESSAGE, 313, "NO_CONSUMERS"));
-      case NACKED -> Stream.of(RabbitVerdicts.nacked(MESSAGE));
-      case LATE -> Stream.of(RabbitVerdicts.late(MESSAGE, LONG, ""));
+      case UNROUTABLE -> Stream.of(RabbitVerdicts.returnedFailure(MESSAGE, 312, "NO_ROUTE"));
+      case UNBOUND_TAG -> Stream.of(RabbitVerdicts.unboundTagFailure(MESSAGE));
+      case RETURNED -> Stream.of(RabbitVerdicts.returnedFailure(MESSAGE, 313, "NO_CONSUMERS"));
+      case NACKED -> Stream.of(RabbitVerdicts.nackFailure(MESSAGE));
+      case LATE -> Stream.of(RabbitVerdicts.confirmTimeoutFailure(MESSAGE, LONG, ""));
       case EXCHANGE_REFUSED ->
-          Stream.of(RabbitVerdicts.forbidden(MESSAGE, Signals.channel(404, "no exchange 'x'")));
+          Stream.of(
+              RabbitVerdicts.exchangeRefusedFailure(
+                  MESSAGE, Signals.channel(404, "no exchange 'x'")));
       case TOO_LARGE ->
           Stream.of(
-              RabbitVerdicts.cut(Messages.sized(20), Signals.channel(406, Signals.LARGER_THAN_10)));
-      case BEHIND -> Stream.of(RabbitVerdicts.behind(MESSAGE, ""));
+              RabbitVerdicts.channelEndedFailure(
+                  Messages.sized(20), Signals.channel(406, Signals.LARGER_THAN_10)));
+      case BEHIND -> Stream.of(RabbitVerdicts.behindFailedSendFailure(MESSAGE, ""));
       case UNWRITABLE ->
-          Stream.of(RabbitVerdicts.unwritable(MESSAGE, new IllegalArgumentException("too long")));
+          Stream.of(
+              RabbitVerdicts.encodingFailure(MESSAGE, new IllegalArgumentException("too long")));
       case UNPUBLISHED ->
-          Stream.of(RabbitVerdicts.neverPublished(MESSAGE, LONG, new Trouble(false, "")));
+          Stream.of(RabbitVerdicts.neverPublishedFailure(MESSAGE, LONG, new Trouble(false, "")));
       case BLOCKED ->
-          Stream.of(RabbitVerdicts.neverPublished(MESSAGE, LONG, new Trouble(true, " alarm")));
-      case FULL -> Stream.of(RabbitVerdicts.full(MESSAGE, "10 messages"));
+          Stream.of(
+              RabbitVerdicts.neverPublishedFailure(MESSAGE, LONG, new Trouble(true, " alarm")));
+      case FULL -> Stream.of(RabbitVerdicts.queueFullFailure(MESSAGE, "10 messages"));
       case NO_TOPIC, REFUSED_BEFORE, NOT_ALLOWED, CLOSED ->
-          Stream.of(RabbitVerdicts.failed(row, MESSAGE, "seen", "advice"));
+          Stream.of(RabbitVerdicts.sendFailure(row, MESSAGE, "seen", "advice"));
       case CHANNEL_CLOSED, CONNECTION_CLOSED, CONNECTION_LOST, ENDED_BY_US ->
           ends(row).map(end -> cut(row, end));
       case WRITE_FAILED, WRITE_STUCK -> ends(row).map(end -> cut(row, end));
@@ -200,15 +205,16 @@ final class VerdictRuleTest {
   }
 
   private static TransportException cut(VerdictRule row, ShutdownSignalException reason) {
-    assertEquals(row, RabbitVerdicts.end(reason), reason.getMessage());
-    return RabbitVerdicts.cut(MESSAGE, reason);
+    assertEquals(row, RabbitVerdicts.ruleForShutdown(reason), reason.getMessage());
+    return RabbitVerdicts.channelEndedFailure(MESSAGE, reason);
   }
 
   private static TransportException opening(VerdictRule row, Exception seen) {
-    assertEquals(row, ConnectFailures.row(seen), String.valueOf(seen));
-    TransportException failure = ConnectFailures.failure("[host:5672]", seen);
+    assertEquals(row, ConnectFailures.findRule(seen), String.valueOf(seen));
+    TransportException failure = ConnectFailures.toTransportException("[host:5672]", seen);
     assertTrue(String.valueOf(failure.getMessage()).contains("[host:5672]"), failure.getMessage());
-    Verdict wrapped = ConnectFailures.row(new NoHostException(Map.of("host:5672", seen))).verdict();
+    Verdict wrapped =
+        ConnectFailures.findRule(new NoHostException(Map.of("host:5672", seen))).verdict();
     assertEquals(row.verdict(), wrapped, "the same through the list of hosts");
     return failure;
   }

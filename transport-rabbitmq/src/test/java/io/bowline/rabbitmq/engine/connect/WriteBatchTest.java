@@ -26,7 +26,7 @@ final class WriteBatchTest {
   @BeforeEach
   void connect() throws IOException {
     listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    near = run.sockets().createSocket();
+    near = run.socketFactory().createSocket();
     near.connect(listener.getLocalSocketAddress());
     far = listener.accept();
     out = near.getOutputStream();

@@ -73,7 +73,7 @@ final class DeliveryTagsTest {
     for (int step = 0; step < 5_000; step++) {
       int dice = random.nextInt(10);
       if (dice < 4) {
-        tags.handedOut(next);
+        tags.addUnsettled(next);
         broker.unacknowledged.add(next);
         held.add(next++);
       } else if (dice < 9 && !held.isEmpty()) {
@@ -82,7 +82,7 @@ final class DeliveryTagsTest {
         held.remove(tag);
         accepted.add(tag);
       } else {
-        tags.flush(broker::ack);
+        tags.flushAcks(broker::ack);
         accepted.clear();
       }
       TreeSet<Long> left = new TreeSet<>(held);
@@ -98,7 +98,7 @@ final class DeliveryTagsTest {
 
   private void handOutUpTo(int last) {
     for (int tag = 1; tag <= last; tag++) {
-      tags.handedOut(tag);
+      tags.addUnsettled(tag);
     }
   }
 
@@ -109,7 +109,7 @@ final class DeliveryTagsTest {
   }
 
   private void flush() throws IOException {
-    tags.flush((tag, multiple) -> acks.add((multiple ? ".." : "") + tag));
+    tags.flushAcks((tag, multiple) -> acks.add((multiple ? ".." : "") + tag));
   }
 
   /** Acknowledges as RabbitMQ does: a tag that it does not know is an error, also with multiple. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.receive;
 
-import static io.bowline.rabbitmq.engine.receive.PrefetchRule.PERIOD;
+import static io.bowline.rabbitmq.engine.receive.PrefetchRule.PERIOD_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.rabbitmq.engine.receive.PrefetchRule.Load;
@@ -13,56 +13,59 @@ final class PrefetchRuleTest {
   @Test
   void aBurstOfSlowHandlersIsNotExtrapolated() {
     accept(16);
-    assertEquals(16, rule.prefetch(new Load(8, 8, 1_000, false), 1));
+    assertEquals(16, rule.choosePrefetch(new Load(8, 8, 1_000, false), 1));
   }
 
   @Test
   void idleHandlersGetMoreKeys() {
     accept(16);
-    assertEquals(48, rule.prefetch(new Load(8, 8, 1_000, true), PERIOD - 1));
+    assertEquals(48, rule.choosePrefetch(new Load(8, 8, 1_000, true), PERIOD_NANOS - 1));
   }
 
   @Test
   void idleHandlersAtTheStartOfABacklogGetWhatTheirRateSoFarNeeds() {
-    rule.prefetch(new Load(8, 0, 1_000, true), 10 * PERIOD);
+    rule.choosePrefetch(new Load(8, 0, 1_000, true), 10 * PERIOD_NANOS);
     accept(50);
-    assertEquals(600, rule.prefetch(new Load(128, 128, 1_000, true), 10 * PERIOD + 1));
-    assertEquals(300, rule.prefetch(new Load(128, 128, 1_000, true), 10 * PERIOD + PERIOD / 2));
+    assertEquals(600, rule.choosePrefetch(new Load(128, 128, 1_000, true), 10 * PERIOD_NANOS + 1));
+    assertEquals(
+        300,
+        rule.choosePrefetch(new Load(128, 128, 1_000, true), 10 * PERIOD_NANOS + PERIOD_NANOS / 2));
   }
 
   @Test
   void fastHandlersReachTheLimitInAFewSteps() {
     accept(5_000);
-    assertEquals(64, rule.prefetch(new Load(8, 8, 1_000, false), 1));
-    assertEquals(1_000, rule.prefetch(new Load(512, 8, 1_000, false), 2));
+    assertEquals(64, rule.choosePrefetch(new Load(8, 8, 1_000, false), 1));
+    assertEquals(1_000, rule.choosePrefetch(new Load(512, 8, 1_000, false), 2));
   }
 
   @Test
   void onlyALinkThatWasQuickGetsTheLimitInOneStep() {
     accept(100);
-    assertEquals(1_000, rule.prefetch(new Load(8, 8, 1_000, true), 1));
-    assertEquals(64, rule.prefetch(new Load(8, 8, 1_000, true), PERIOD / 2));
+    assertEquals(1_000, rule.choosePrefetch(new Load(8, 8, 1_000, true), 1));
+    assertEquals(64, rule.choosePrefetch(new Load(8, 8, 1_000, true), PERIOD_NANOS / 2));
   }
 
   @Test
   void handlersThatBecameSlowGetLess() {
     Load full = new Load(1_000, 1_000, 1_000, false);
     accept(5_000);
-    assertEquals(1_000, rule.prefetch(full, PERIOD));
+    assertEquals(1_000, rule.choosePrefetch(full, PERIOD_NANOS));
     accept(30);
-    assertEquals(30, rule.prefetch(full, 2 * PERIOD));
+    assertEquals(30, rule.choosePrefetch(full, 2 * PERIOD_NANOS));
   }
 
   @Test
   void aBurstAfterAQuietTimeKeepsThePrefetch() {
-    rule.prefetch(new Load(1_000, 0, 1_000, true), PERIOD);
-    rule.prefetch(new Load(1_000, 0, 1_000, true), 2 * PERIOD);
-    assertEquals(1_000, rule.prefetch(new Load(1_000, 1_000, 1_000, false), 3 * PERIOD));
+    rule.choosePrefetch(new Load(1_000, 0, 1_000, true), PERIOD_NANOS);
+    rule.choosePrefetch(new Load(1_000, 0, 1_000, true), 2 * PERIOD_NANOS);
+    assertEquals(
+        1_000, rule.choosePrefetch(new Load(1_000, 1_000, 1_000, false), 3 * PERIOD_NANOS));
   }
 
   private void accept(int messages) {
     for (int i = 0; i < messages; i++) {
-      rule.accepted();
+      rule.onAccepted();
     }
   }
 }

@@ -292,7 +292,7 @@ final class RabbitLaneFlowIT {
   }
 
   private boolean isRabbitMq3() {
-    return ConsumeChannel.server(env.plain().getConnection()).major() < 4;
+    return ConsumeChannel.serverVersion(env.plain().getConnection()).major() < 4;
   }
 
   private Subscription subscribe(Transport transport) {

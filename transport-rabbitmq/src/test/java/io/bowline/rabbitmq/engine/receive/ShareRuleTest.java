@@ -18,22 +18,22 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @ExtendWith(Seed.class)
 final class ShareRuleTest {
-  private static final int MOST_LANES = 64;
-  private static final int MOST_ROUNDS = 100_000;
+  private static final int MAX_LANES = 64;
+  private static final int MAX_ROUNDS = 100_000;
 
   private final Random random = new Random(Seed.value());
 
   @Test
   void aMemberKeepsItsShareOfTheEvenLanesAndOneOfTheRest() {
-    assertEquals(List.of(), ShareRule.excess(8, 1, List.of(0, 1, 2, 3, 4, 5, 6, 7)));
-    assertEquals(List.of(0), ShareRule.excess(8, 7, List.of(3, 7, 0)));
-    assertEquals(List.of(6, 2), ShareRule.excess(8, 3, List.of(7, 6, 0, 1, 2)));
-    assertEquals(List.of(1), ShareRule.excess(2, 5, List.of(0, 1)));
+    assertEquals(List.of(), ShareRule.excessLanes(8, 1, List.of(0, 1, 2, 3, 4, 5, 6, 7)));
+    assertEquals(List.of(0), ShareRule.excessLanes(8, 7, List.of(3, 7, 0)));
+    assertEquals(List.of(6, 2), ShareRule.excessLanes(8, 3, List.of(7, 6, 0, 1, 2)));
+    assertEquals(List.of(1), ShareRule.excessLanes(2, 5, List.of(0, 1)));
   }
 
   @Test
   void lanesComeToRestInSharesThatDifferByAtMostOne() {
-    for (int lanes = 1; lanes <= MOST_LANES; lanes++) {
+    for (int lanes = 1; lanes <= MAX_LANES; lanes++) {
       Group group = new Group(lanes);
       for (int size = 1; size <= lanes + 2; size++) {
         group.resize(size, false);
@@ -48,7 +48,7 @@ final class ShareRuleTest {
 
   @Test
   void lanesComeToRestBesideMembersOfTheReleasedVersions() {
-    for (int lanes = 1; lanes <= MOST_LANES; lanes++) {
+    for (int lanes = 1; lanes <= MAX_LANES; lanes++) {
       Group group = new Group(lanes);
       for (int change = 0; change < 10; change++) {
         int size = 1 + random.nextInt(Math.min(lanes + 2, 12));
@@ -95,7 +95,7 @@ final class ShareRuleTest {
         }
       }
       for (int round = 0; compareAll(); round++) {
-        assertTrue(round < MOST_ROUNDS, () -> "lanes keep moving: " + this);
+        assertTrue(round < MAX_ROUNDS, () -> "lanes keep moving: " + this);
       }
     }
 
@@ -118,7 +118,7 @@ final class ShareRuleTest {
 
     private List<Integer> excess(Member member) {
       if (!member.released) {
-        return ShareRule.excess(lines.size(), members.size(), member.held);
+        return ShareRule.excessLanes(lines.size(), members.size(), member.held);
       }
       List<Integer> held = new ArrayList<>(member.held);
       Collections.shuffle(held, random);

@@ -34,9 +34,9 @@ public final class Messages {
 
   static Publication publication(Outgoing message, long came) {
     Outstanding outstanding = new Outstanding(10, 1000);
-    outstanding.enter(1);
+    outstanding.tryAcquire(1);
     Publication publication = new Publication(message, came, outstanding, () -> false);
-    publication.route(
+    publication.setRoute(
         Route.of(message, new RabbitTopics.Topic(4, true), null, new QueueMapping(Map.of())));
     return publication;
   }

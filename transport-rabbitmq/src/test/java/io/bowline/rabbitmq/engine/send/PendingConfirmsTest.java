@@ -19,35 +19,35 @@ final class PendingConfirmsTest {
   @Test
   void aSingleConfirmEndsOneSend() {
     addUpTo(3);
-    assertEquals(List.of("m2"), ids(pending.answered(2, false)));
-    assertEquals(List.of(), ids(pending.answered(2, false)));
-    assertEquals(List.of("m1", "m3"), ids(pending.close()));
+    assertEquals(List.of("m2"), ids(pending.removeAnswered(2, false)));
+    assertEquals(List.of(), ids(pending.removeAnswered(2, false)));
+    assertEquals(List.of("m1", "m3"), ids(pending.removeAll()));
   }
 
   @Test
   void aMultipleConfirmEndsAllSendsUpToIt() {
     addUpTo(5);
-    assertEquals(List.of("m2"), ids(pending.answered(2, false)));
-    assertEquals(List.of("m1", "m3", "m4"), ids(pending.answered(4, true)));
-    assertEquals(List.of("m5"), ids(pending.close()));
+    assertEquals(List.of("m2"), ids(pending.removeAnswered(2, false)));
+    assertEquals(List.of("m1", "m3", "m4"), ids(pending.removeAnswered(4, true)));
+    assertEquals(List.of("m5"), ids(pending.removeAll()));
   }
 
   @Test
   void aConfirmOfAnUnknownNumberEndsNoSend() {
     addUpTo(1);
-    assertEquals(List.of(), ids(pending.answered(9, false)));
-    assertEquals(List.of(), ids(pending.answered(0, false)));
-    assertEquals(List.of("m1"), ids(pending.answered(9, true)));
-    assertEquals(List.of(), ids(pending.answered(1, false)));
+    assertEquals(List.of(), ids(pending.removeAnswered(9, false)));
+    assertEquals(List.of(), ids(pending.removeAnswered(0, false)));
+    assertEquals(List.of("m1"), ids(pending.removeAnswered(9, true)));
+    assertEquals(List.of(), ids(pending.removeAnswered(1, false)));
   }
 
   @Test
   void theWindowIsRenewedOnlyWhenFewAreUnanswered() {
     assertEquals(200, addAll(false));
-    assertEquals(168, pending.answered(168, true).size());
+    assertEquals(168, pending.removeAnswered(168, true).size());
     assertTrue(pending.isFull());
     assertEquals(0, addAll(false));
-    assertEquals(1, pending.answered(169, false).size());
+    assertEquals(1, pending.removeAnswered(169, false).size());
     assertFalse(pending.isFull());
     assertEquals(0, addAll(true), "another lane waits for the channel");
     assertEquals(169, addAll(false));
@@ -56,48 +56,48 @@ final class PendingConfirmsTest {
   @Test
   void aTimedOutSendFillsTheWindowUntilItsLateAnswer() {
     addAll(false);
-    assertEquals(200, pending.removeLate(each -> true).size());
-    assertNull(pending.oldest());
+    assertEquals(200, pending.removeOverdue(each -> true).size());
+    assertNull(pending.oldestAwaited());
     assertEquals(0, addAll(false));
-    assertEquals(200, pending.answered(200, true).size());
+    assertEquals(200, pending.removeAnswered(200, true).size());
     assertEquals(200, addAll(false));
   }
 
   @Test
   void theReturnOfATimedOutSendDoesNotMarkItsNextAttempt() {
     assertTrue(add(Messages.publication("same", 0)));
-    pending.removeLate(each -> true);
+    pending.removeOverdue(each -> true);
     assertTrue(add(Messages.publication("same", 0)));
-    pending.returned(address("same"), NO_ROUTE);
-    assertNull(pending.answered(2, false).get(0).returned());
+    pending.markReturned(address("same"), NO_ROUTE);
+    assertNull(pending.removeAnswered(2, false).get(0).returnReason());
   }
 
   @Test
   void aReturnMarksItsMessageBeforeTheAnswerComes() {
     addUpTo(3);
-    pending.returned(address("m2"), NO_ROUTE);
-    List<Publication> answered = pending.answered(3, true);
-    assertNull(answered.get(0).returned());
-    assertEquals(NO_ROUTE, answered.get(1).returned());
-    assertNull(answered.get(2).returned());
+    pending.markReturned(address("m2"), NO_ROUTE);
+    List<Publication> answered = pending.removeAnswered(3, true);
+    assertNull(answered.get(0).returnReason());
+    assertEquals(NO_ROUTE, answered.get(1).returnReason());
+    assertNull(answered.get(2).returnReason());
   }
 
   @Test
   void returnsOfOneIdSentTwiceMarkBoth() {
     assertTrue(add(Messages.publication("same", 0)));
     assertTrue(add(Messages.publication("same", 0)));
-    pending.returned(address("same"), NO_ROUTE);
-    assertEquals(NO_ROUTE, pending.answered(1, false).get(0).returned());
-    pending.returned(address("same"), NO_ROUTE);
-    assertEquals(NO_ROUTE, pending.answered(2, false).get(0).returned());
+    pending.markReturned(address("same"), NO_ROUTE);
+    assertEquals(NO_ROUTE, pending.removeAnswered(1, false).get(0).returnReason());
+    pending.markReturned(address("same"), NO_ROUTE);
+    assertEquals(NO_ROUTE, pending.removeAnswered(2, false).get(0).returnReason());
   }
 
   @Test
   void aReturnOfTheSameIdToAnotherPlaceMarksNothing() {
     assertTrue(add(Messages.publication("same", 0)));
-    pending.returned(new Address("orders", "4", "same"), NO_ROUTE);
-    pending.returned(new Address("others", "3", "same"), NO_ROUTE);
-    assertNull(pending.answered(1, false).get(0).returned());
+    pending.markReturned(new Address("orders", "4", "same"), NO_ROUTE);
+    pending.markReturned(new Address("others", "3", "same"), NO_ROUTE);
+    assertNull(pending.removeAnswered(1, false).get(0).returnReason());
   }
 
   @Test
@@ -105,10 +105,10 @@ final class PendingConfirmsTest {
     addUpTo(1);
     Publication unpublished = Messages.publication("m2", 0);
     assertTrue(add(unpublished));
-    assertTrue(pending.withdraw());
+    assertTrue(pending.withdrawLast());
     assertTrue(add(Messages.publication("m3", 0)));
-    assertEquals(List.of("m3"), ids(pending.answered(2, false)));
-    assertEquals(List.of("m1"), ids(pending.close()));
+    assertEquals(List.of("m3"), ids(pending.removeAnswered(2, false)));
+    assertEquals(List.of("m1"), ids(pending.removeAll()));
   }
 
   @Test
@@ -116,17 +116,18 @@ final class PendingConfirmsTest {
     assertTrue(add(Messages.publication("m1", 10)));
     assertTrue(add(Messages.publication("m2", 20)));
     assertTrue(add(Messages.publication("m3", 30)));
-    assertEquals(List.of("m1", "m2"), ids(pending.removeLate(each -> each.came() <= 20)));
-    assertEquals(List.of("m3"), ids(pending.close()));
+    assertEquals(
+        List.of("m1", "m2"), ids(pending.removeOverdue(each -> each.acceptedAtNanos() <= 20)));
+    assertEquals(List.of("m3"), ids(pending.removeAll()));
   }
 
   private boolean add(Publication publication) {
-    return pending.add(publication, 0, false);
+    return pending.tryAdd(publication, 0, false);
   }
 
   private int addAll(boolean draining) {
     int added = 0;
-    while (pending.add(Messages.publication("m", 0), 0, draining)) {
+    while (pending.tryAdd(Messages.publication("m", 0), 0, draining)) {
       added++;
     }
     return added;

@@ -16,36 +16,36 @@ final class PublicationTest {
   @Test
   void anOutcomeGivesItsRoomBackOnceEvenIfTheCallerCancelled() {
     Outstanding outstanding = new Outstanding(1, 10);
-    assertNull(outstanding.enter(1));
+    assertNull(outstanding.tryAcquire(1));
     Publication publication = new Publication(Messages.message("m"), 0, outstanding, () -> false);
     publication.outcome().cancel(true);
-    assertFalse(outstanding.awaitNone(Duration.ZERO), "the broker has not answered");
+    assertFalse(outstanding.awaitDrained(Duration.ZERO), "the broker has not answered");
     publication.confirm();
-    publication.placeholder().confirm();
-    assertTrue(outstanding.awaitNone(Duration.ZERO));
-    assertNull(outstanding.enter(1));
-    assertNotNull(outstanding.enter(1));
+    publication.toPlaceholder().confirm();
+    assertTrue(outstanding.awaitDrained(Duration.ZERO));
+    assertNull(outstanding.tryAcquire(1));
+    assertNotNull(outstanding.tryAcquire(1));
   }
 
   @Test
   void bytesAreBoundedToo() {
     Outstanding outstanding = new Outstanding(100, 10);
-    assertNull(outstanding.enter(6));
-    assertEquals("10 bytes", outstanding.enter(5));
-    outstanding.leave(6);
-    assertNull(outstanding.enter(5));
+    assertNull(outstanding.tryAcquire(6));
+    assertEquals("10 bytes", outstanding.tryAcquire(5));
+    outstanding.release(6);
+    assertNull(outstanding.tryAcquire(5));
   }
 
   @Test
   void theReserveIsBoundedAndOnlyForLanesThatDidNotUseUpTheLimit() {
     Outstanding outstanding = new Outstanding(8, 1000);
     for (int i = 0; i < 8; i++) {
-      assertNull(outstanding.enter(1));
+      assertNull(outstanding.tryAcquire(1));
     }
-    assertNotNull(outstanding.enter(1));
-    assertFalse(outstanding.enterReserve(1, OptionalLong.of(5), 10));
-    assertTrue(outstanding.enterReserve(1, OptionalLong.empty(), 11));
-    assertTrue(outstanding.enterReserve(1, OptionalLong.of(11), 12));
-    assertFalse(outstanding.enterReserve(1, OptionalLong.of(11), 13));
+    assertNotNull(outstanding.tryAcquire(1));
+    assertFalse(outstanding.tryAcquireReserve(1, OptionalLong.of(5), 10));
+    assertTrue(outstanding.tryAcquireReserve(1, OptionalLong.empty(), 11));
+    assertTrue(outstanding.tryAcquireReserve(1, OptionalLong.of(11), 12));
+    assertFalse(outstanding.tryAcquireReserve(1, OptionalLong.of(11), 13));
   }
 }

@@ -24,12 +24,12 @@ final class PublishQueueTest implements PublishLane.Timeouts {
   private final PublishQueue queue = new PublishQueue(() -> "");
 
   @Override
-  public TransportException unanswered(Outgoing message) {
+  public TransportException unansweredFailure(Outgoing message) {
     return new TransportException(Verdict.UNKNOWN, "unanswered");
   }
 
   @Override
-  public TransportException unpublished(Outgoing message) {
+  public TransportException unpublishedFailure(Outgoing message) {
     return new TransportException(Verdict.NOT_STORED, "unpublished");
   }
 
@@ -38,9 +38,9 @@ final class PublishQueueTest implements PublishLane.Timeouts {
     Publication first = added(3, 1);
     Publication other = added(4, 2);
     added(3, 3);
-    assertEquals(first, nextLane().beginTurn());
-    assertEquals(other, nextLane().beginTurn());
-    assertNull(queue.next());
+    assertEquals(first, nextLane().beginPublishing());
+    assertEquals(other, nextLane().beginPublishing());
+    assertNull(queue.pollScheduledLane());
   }
 
   @Test
@@ -48,20 +48,20 @@ final class PublishQueueTest implements PublishLane.Timeouts {
     Publication late = added(3, 0);
     Publication behind = added(3, 50);
     Publication elsewhere = added(4, 50);
-    check(PATIENCE, WriteProgress.NONE);
+    check(PATIENCE, WriteProgress.NO_SEQUENCE);
     assertEquals(NOT_STORED, Messages.verdict(late.outcome()));
     assertEquals(NOT_STORED, Messages.verdict(behind.outcome()));
     assertFalse(elsewhere.outcome().isDone());
-    assertEquals(elsewhere, nextLane().beginTurn(), "the empty lane is gone");
+    assertEquals(elsewhere, nextLane().beginPublishing(), "the empty lane is gone");
   }
 
   @Test
   void waitingCountsFromTheLastAnswer() {
     Publication waiting = added(3, 0);
     check(1_000, 1);
-    check(1_000 + PATIENCE - 1, WriteProgress.NONE);
+    check(1_000 + PATIENCE - 1, WriteProgress.NO_SEQUENCE);
     assertFalse(waiting.outcome().isDone());
-    check(1_000 + PATIENCE, WriteProgress.NONE);
+    check(1_000 + PATIENCE, WriteProgress.NO_SEQUENCE);
     assertEquals(NOT_STORED, Messages.verdict(waiting.outcome()));
   }
 
@@ -78,11 +78,11 @@ final class PublishQueueTest implements PublishLane.Timeouts {
   void aSendAddedWhileOthersFailFailsToo() {
     List<Publication> second = new ArrayList<>();
     var unused = added(3, 0).outcome().whenComplete((receipt, e) -> second.add(added(3, PATIENCE)));
-    check(PATIENCE, WriteProgress.NONE);
+    check(PATIENCE, WriteProgress.NO_SEQUENCE);
     assertEquals(NOT_STORED, Messages.verdict(second.get(0).outcome()));
-    assertEquals(OptionalLong.empty(), queue.oldest(Messages.message("m", 3)));
+    assertEquals(OptionalLong.empty(), queue.oldestAcceptedNanos(Messages.message("m", 3)));
     Publication afterwards = added(3, PATIENCE);
-    assertEquals(afterwards, nextLane().beginTurn());
+    assertEquals(afterwards, nextLane().beginPublishing());
   }
 
   @Test
@@ -98,21 +98,21 @@ final class PublishQueueTest implements PublishLane.Timeouts {
   void aClosedQueueHandsOutAllAndTakesNothing() {
     List<Publication> all = List.of(added(3, 1), added(3, 2));
     assertEquals(all, queue.close());
-    assertFalse(queue.add(Messages.publication("m", 5)));
-    assertFalse(queue.await(null));
+    assertFalse(queue.tryAdd(Messages.publication("m", 5)));
+    assertFalse(queue.awaitWork(null));
   }
 
   private void check(long now, long answered) {
-    queue.failLate(now, answered, PATIENCE, this);
+    queue.failOverdue(now, answered, PATIENCE, this);
   }
 
   private PublishLane nextLane() {
-    return Objects.requireNonNull(queue.next());
+    return Objects.requireNonNull(queue.pollScheduledLane());
   }
 
   private Publication added(int lane, long came) {
     Publication publication = Messages.publication(Messages.message("m", lane), came);
-    assertTrue(queue.add(publication));
+    assertTrue(queue.tryAdd(publication));
     return publication;
   }
 }

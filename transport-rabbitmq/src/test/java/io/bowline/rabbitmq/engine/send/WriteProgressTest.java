@@ -10,29 +10,29 @@ final class WriteProgressTest {
 
   @Test
   void theEarliestAnswerCountsOnce() {
-    progress.answered(7);
-    progress.answered(3);
-    progress.answered(9);
-    assertEquals(3, progress.take(false, 0));
-    assertEquals(WriteProgress.NONE, progress.take(false, 0));
+    progress.onAnswered(7);
+    progress.onAnswered(3);
+    progress.onAnswered(9);
+    assertEquals(3, progress.takeProgress(false, 0));
+    assertEquals(WriteProgress.NO_SEQUENCE, progress.takeProgress(false, 0));
   }
 
   @Test
   void writesThatABufferAcceptsAreNoProgress() {
     for (int i = 1; i < 10; i++) {
-      progress.begun(i);
-      assertEquals(WriteProgress.NONE, progress.take(true, i * 100L));
+      progress.onWriteBegun(i);
+      assertEquals(WriteProgress.NO_SEQUENCE, progress.takeProgress(true, i * 100L));
     }
   }
 
   @Test
   void aBlockedWriteThatContinuesIsProgressForItsMessage() {
-    progress.begun(5);
+    progress.onWriteBegun(5);
     for (int i = 0; i < 3; i++) {
-      assertEquals(WriteProgress.NONE, progress.take(true, 100));
+      assertEquals(WriteProgress.NO_SEQUENCE, progress.takeProgress(true, 100));
     }
-    assertEquals(4, progress.take(true, 200));
-    assertEquals(WriteProgress.NONE, progress.take(true, 200));
-    assertEquals(4, progress.take(false, 300));
+    assertEquals(4, progress.takeProgress(true, 200));
+    assertEquals(WriteProgress.NO_SEQUENCE, progress.takeProgress(true, 200));
+    assertEquals(4, progress.takeProgress(false, 300));
   }
 }

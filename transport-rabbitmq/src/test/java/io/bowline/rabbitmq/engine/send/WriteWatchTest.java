@@ -11,23 +11,23 @@ final class WriteWatchTest {
 
   @Test
   void oneWriteThatLastsIsOverdueAndManyThatEndAreNot() {
-    assertFalse(watch.lasts(1_000, 10), "nothing is written");
-    watch.begin(5);
-    assertFalse(watch.lasts(14, 10));
-    assertTrue(watch.lasts(15, 10));
-    watch.begin(14);
-    assertFalse(watch.lasts(15, 10));
-    watch.end();
-    assertFalse(watch.lasts(1_000, 10));
+    assertFalse(watch.isStuckFor(1_000, 10), "nothing is written");
+    watch.beginWrite(5);
+    assertFalse(watch.isStuckFor(14, 10));
+    assertTrue(watch.isStuckFor(15, 10));
+    watch.beginWrite(14);
+    assertFalse(watch.isStuckFor(15, 10));
+    watch.endWrite();
+    assertFalse(watch.isStuckFor(1_000, 10));
   }
 
   @Test
   void aWriteCountsFromTheLastProgress() {
-    watch.progressed(1);
+    watch.onProgress(1);
     assertFalse(watch.isWriting());
-    watch.begin(5);
-    watch.progressed(100);
-    assertFalse(watch.lasts(109, 10));
-    assertTrue(watch.lasts(110, 10));
+    watch.beginWrite(5);
+    watch.onProgress(100);
+    assertFalse(watch.isStuckFor(109, 10));
+    assertTrue(watch.isStuckFor(110, 10));
   }
 }

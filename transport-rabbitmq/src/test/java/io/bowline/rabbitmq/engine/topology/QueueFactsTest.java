@@ -21,6 +21,6 @@ class QueueFactsTest {
             Map.of("x-delivery-limit", argument),
             Map.of("delivery-limit", policy),
             List.of());
-    assertEquals(Optional.of(limit), queue.setting("delivery-limit"));
+    assertEquals(Optional.of(limit), queue.effectiveSetting("delivery-limit"));
   }
 }

@@ -28,8 +28,8 @@ final class RabbitMessagesTest {
   void aMessageSurvivesARoundTrip() {
     Map<String, String> headers = Map.of("empty", "", "letters", "ü 你好 😀", "x-own", "1");
     BasicProperties properties = written(outgoing("käse", headers));
-    assertEquals("käse", RabbitMessages.key(properties));
-    assertEquals(headers, RabbitMessages.headers(properties));
+    assertEquals("käse", RabbitMessages.readKey(properties));
+    assertEquals(headers, RabbitMessages.readHeaders(properties));
     assertEquals("id-1", properties.getMessageId());
     assertEquals(2, properties.getDeliveryMode());
     assertNull(properties.getPriority());
@@ -37,8 +37,8 @@ final class RabbitMessagesTest {
 
   @Test
   void noKeyIsNotAnEmptyKey() {
-    assertNull(RabbitMessages.key(written(outgoing(null, Map.of()))));
-    assertEquals("", RabbitMessages.key(written(outgoing("", Map.of()))));
+    assertNull(RabbitMessages.readKey(written(outgoing(null, Map.of()))));
+    assertEquals("", RabbitMessages.readKey(written(outgoing("", Map.of()))));
   }
 
   @Test
@@ -67,28 +67,30 @@ final class RabbitMessagesTest {
             "bytes", "hi",
             "list", "[a, 1]",
             "table", "{a=1, b=c}"),
-        RabbitMessages.headers(with(typed)));
+        RabbitMessages.readHeaders(with(typed)));
   }
 
   @Test
   void headersOfTheBrokerAreHidden() {
-    assertEquals(Map.of(), RabbitMessages.headers(with(Map.of("x-delivery-count", 3L))));
-    assertEquals(Map.of(), RabbitMessages.headers(new BasicProperties()));
+    assertEquals(Map.of(), RabbitMessages.readHeaders(with(Map.of("x-delivery-count", 3L))));
+    assertEquals(Map.of(), RabbitMessages.readHeaders(new BasicProperties()));
     assertThrows(
         UnsupportedOperationException.class,
-        () -> RabbitMessages.headers(new BasicProperties()).put("a", "b"));
+        () -> RabbitMessages.readHeaders(new BasicProperties()).put("a", "b"));
   }
 
   @Test
   void onlyTheCountOfARedeliveryInTheQueuesOwnHeaderIsBelieved() {
     BasicProperties both = with(Map.of("x-delivery-count", 3L, "x-acquired-count", 7L));
-    String old = QueueKind.countHeader(new Version(4, 2, 6));
-    assertEquals(0, RabbitMessages.returns(both, false, old));
-    assertEquals(3, RabbitMessages.returns(both, true, old));
+    String old = QueueKind.deliveryCountHeader(new Version(4, 2, 6));
+    assertEquals(0, RabbitMessages.readReturnCount(both, false, old));
+    assertEquals(3, RabbitMessages.readReturnCount(both, true, old));
     assertEquals(
-        7, RabbitMessages.returns(both, true, QueueKind.countHeader(new Version(4, 3, 0))));
-    assertEquals(1, RabbitMessages.returns(both, true, null));
-    assertEquals(1, RabbitMessages.returns(new BasicProperties(), true, old));
+        7,
+        RabbitMessages.readReturnCount(
+            both, true, QueueKind.deliveryCountHeader(new Version(4, 3, 0))));
+    assertEquals(1, RabbitMessages.readReturnCount(both, true, null));
+    assertEquals(1, RabbitMessages.readReturnCount(new BasicProperties(), true, old));
   }
 
   @Test
@@ -96,9 +98,9 @@ final class RabbitMessagesTest {
     List<Object> deaths = List.of(Map.of("queue", "q", "reason", "expired"));
     BasicProperties copy = written(copyOf(with(Map.of("x-death", deaths))));
     assertEquals(Map.of("bowline-header:x-death", deaths), copy.getHeaders());
-    assertEquals(Set.of("x-death"), RabbitMessages.headers(copy).keySet());
+    assertEquals(Set.of("x-death"), RabbitMessages.readHeaders(copy).keySet());
     BasicProperties diedAgain = with(Map.of("bowline-header:x-death", deaths, "x-death", "new"));
-    assertEquals(Map.of("x-death", "new"), RabbitMessages.headers(diedAgain));
+    assertEquals(Map.of("x-death", "new"), RabbitMessages.readHeaders(diedAgain));
   }
 
   @Test
@@ -109,7 +111,7 @@ final class RabbitMessagesTest {
             "bowline-header:bowline-key", "other",
             "bowline-property:timestamp", "noon");
     Outgoing copy = copyOf(with(imitations));
-    assertNull(RabbitMessages.objection(copy));
+    assertNull(RabbitMessages.refusalReason(copy));
     assertEquals(imitations, written(copy).getHeaders());
   }
 
@@ -117,8 +119,10 @@ final class RabbitMessagesTest {
   void anIdThatWasNoTextIdentifiesNothing() {
     String decoded = new String(new byte[] {'a', (byte) 0xfe}, UTF_8);
     assertEquals(decoded, new String(new byte[] {'a', (byte) 0xff}, UTF_8));
-    assertNull(RabbitMessages.id(new BasicProperties.Builder().messageId(decoded).build()));
-    assertEquals("ü", RabbitMessages.id(new BasicProperties.Builder().messageId("ü").build()));
+    assertNull(
+        RabbitMessages.readMessageId(new BasicProperties.Builder().messageId(decoded).build()));
+    assertEquals(
+        "ü", RabbitMessages.readMessageId(new BasicProperties.Builder().messageId("ü").build()));
   }
 
   private static Outgoing copyOf(BasicProperties original) {
@@ -128,9 +132,9 @@ final class RabbitMessagesTest {
         "dead",
         0,
         null,
-        RabbitMessages.headers(original),
+        RabbitMessages.readHeaders(original),
         new byte[0],
-        Optional.of(RabbitMessages.raw("orders", null, 0, received)));
+        Optional.of(RabbitMessages.toRawMessage("orders", null, 0, received)));
   }
 
   @Test
@@ -145,14 +149,14 @@ final class RabbitMessagesTest {
     BasicProperties properties = written(outgoing(null, headers));
     assertEquals(
         Set.of("bowline-header:CC", "bowline-header:BCC", "cc"), properties.getHeaders().keySet());
-    assertEquals(headers, RabbitMessages.headers(properties));
+    assertEquals(headers, RabbitMessages.readHeaders(properties));
   }
 
   @Test
   void reservedHeadersAreRefused() {
-    assertNull(RabbitMessages.objection(outgoing("k", Map.of("cc", "a"))));
+    assertNull(RabbitMessages.refusalReason(outgoing("k", Map.of("cc", "a"))));
     for (String name : List.of("bowline-key", "x-delivery-count")) {
-      assertNotNull(RabbitMessages.objection(outgoing(null, Map.of(name, "a"))), name);
+      assertNotNull(RabbitMessages.refusalReason(outgoing(null, Map.of(name, "a"))), name);
     }
   }
 
@@ -165,6 +169,6 @@ final class RabbitMessagesTest {
   }
 
   private static BasicProperties written(Outgoing message) {
-    return RabbitMessages.properties(message, Map.of());
+    return RabbitMessages.toAmqpProperties(message, Map.of());
   }
 }

@@ -22,25 +22,31 @@ final class RabbitNamesTest {
 
   @Test
   void namesTooLongForAmqpAreRefused() {
-    RabbitNames.check("t".repeat(100), "g".repeat(140));
+    RabbitNames.requireValidNames("t".repeat(100), "g".repeat(140));
     assertThrows(
-        TransportException.class, () -> RabbitNames.check("t".repeat(100), "g".repeat(160)));
-    assertThrows(TransportException.class, () -> RabbitNames.check("t".repeat(250), ""));
-    assertThrows(TransportException.class, () -> RabbitNames.check("ü".repeat(126), ""));
+        TransportException.class,
+        () -> RabbitNames.requireValidNames("t".repeat(100), "g".repeat(160)));
+    assertThrows(
+        TransportException.class, () -> RabbitNames.requireValidNames("t".repeat(250), ""));
+    assertThrows(
+        TransportException.class, () -> RabbitNames.requireValidNames("ü".repeat(126), ""));
   }
 
   @Test
   void namesOfMarkersAreNotForTopics() {
-    RabbitNames.checkNew("orders.lanes2");
-    assertThrows(TransportException.class, () -> RabbitNames.checkNew("orders.lanes"));
-    assertThrows(TransportException.class, () -> RabbitNames.checkNew("orders.lane-12"));
+    RabbitNames.requireUnreservedTopic("orders.lanes2");
+    assertThrows(
+        TransportException.class, () -> RabbitNames.requireUnreservedTopic("orders.lanes"));
+    assertThrows(
+        TransportException.class, () -> RabbitNames.requireUnreservedTopic("orders.lane-12"));
   }
 
   @Test
   void consumingAnExchangeOfRabbitsOwnIsRefusedWithTheWayAround() {
-    RabbitNames.check("amq.topic", ""); // sending to it works
+    RabbitNames.requireValidNames("amq.topic", ""); // sending to it works
     TransportException refused =
-        assertThrows(TransportException.class, () -> RabbitNames.check("amq.topic", "g"));
+        assertThrows(
+            TransportException.class, () -> RabbitNames.requireValidNames("amq.topic", "g"));
     assertTrue(String.valueOf(refused.getMessage()).contains("bind it to 'amq.topic'"));
   }
 
@@ -50,7 +56,7 @@ final class RabbitNamesTest {
       int expected = lanes;
       AtomicInteger questions = new AtomicInteger();
       int found =
-          RabbitTopics.count(
+          RabbitTopics.countLanes(
               lane -> {
                 questions.incrementAndGet();
                 return lane < expected;

@@ -22,7 +22,7 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 /** Stores the start of a new group in each queue of a topic. Uses RocketMQ's own names. */
 final class FirstPositions {
   /** How long another member may take to store its next position. */
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final Duration OTHER_MEMBER_TIMEOUT = Duration.ofSeconds(3);
 
   private final DefaultMQAdminExt admin;
   private final String topic;
@@ -39,23 +39,23 @@ final class FirstPositions {
   /**
    * Stores the group's start positions. Returns false if it already has a position in any queue.
    */
-  boolean store(Collection<BrokerData> brokers, Optional<Instant> time) throws Exception {
-    List<Start> starts = starts(brokers, time);
+  boolean storeStart(Collection<BrokerData> brokers, Optional<Instant> time) throws Exception {
+    List<Start> starts = findStarts(brokers, time);
     // The positions are checked after the offsets were read. These then precede the start of
     // every other member, so overwriting its positions skips nothing.
-    int stored = stored(starts);
+    int stored = countStored(starts);
     if (stored > 0) {
-      awaitOthers(starts, stored);
+      awaitOtherMembers(starts, stored);
       return false;
     }
-    List<String> headless = Brokers.headless(brokers);
+    List<String> headless = Brokers.namesWithoutMaster(brokers);
     if (!headless.isEmpty()) {
       throw new TransportException(
           Verdict.UNKNOWN,
           "The start of group %s in topic %s cannot be stored, since brokers %s have no master: start again when they are back"
               .formatted(group, topic, headless));
     }
-    new GroupSetup(admin, group).ensure(Brokers.mastersBeside(admin, brokers));
+    new GroupSetup(admin, group).ensureGroup(Brokers.mastersOfSameClusters(admin, brokers));
     for (Start start : starts) {
       if (!isStored(start)) {
         admin.updateConsumeOffset(start.master, group, start.queue, start.offset);
@@ -64,19 +64,22 @@ final class FirstPositions {
     return true;
   }
 
-  private List<Start> starts(Collection<BrokerData> brokers, Optional<Instant> time)
+  private List<Start> findStarts(Collection<BrokerData> brokers, Optional<Instant> time)
       throws Exception {
     List<Start> starts = new ArrayList<>();
-    for (String master : Brokers.mastersLeft(brokers)) {
+    for (String master : Brokers.availableMasters(brokers)) {
       for (Map.Entry<MessageQueue, TopicOffset> each :
           admin.examineTopicStats(master, topic).getOffsetTable().entrySet()) {
         TopicOffset range = each.getValue();
         long offset = range.getMaxOffset();
         if (time.isPresent() && range.getLastUpdateTimestamp() >= time.get().toEpochMilli()) {
           long found =
-              Brokers.api(admin)
+              Brokers.internalApi(admin)
                   .searchOffset(
-                      master, each.getKey(), time.get().toEpochMilli(), Brokers.ANSWER_MILLIS);
+                      master,
+                      each.getKey(),
+                      time.get().toEpochMilli(),
+                      Brokers.REQUEST_TIMEOUT_MILLIS);
           offset = Math.max(range.getMinOffset(), Math.min(found, offset));
         }
         starts.add(new Start(master, each.getKey(), Math.max(0, offset)));
@@ -89,18 +92,18 @@ final class FirstPositions {
    * Positions are stored one by one. Queues that are left out start at their oldest message, as
    * added ones must; so a member that is storing them right now gets the time to finish.
    */
-  private void awaitOthers(List<Start> starts, int atFirst) throws Exception {
+  private void awaitOtherMembers(List<Start> starts, int atFirst) throws Exception {
     int stored = atFirst;
     long since = System.nanoTime();
-    while (stored < starts.size() && System.nanoTime() - since < PATIENCE.toNanos()) {
-      RocketClient.pause();
-      int now = stored(starts);
+    while (stored < starts.size() && System.nanoTime() - since < OTHER_MEMBER_TIMEOUT.toNanos()) {
+      RocketClient.pauseBeforeRetry();
+      int now = countStored(starts);
       since = now > stored ? System.nanoTime() : since;
       stored = now;
     }
   }
 
-  private int stored(List<Start> starts) throws Exception {
+  private int countStored(List<Start> starts) throws Exception {
     int stored = 0;
     for (Start start : starts) {
       stored += isStored(start) ? 1 : 0;
@@ -109,6 +112,6 @@ final class FirstPositions {
   }
 
   private boolean isStored(Start start) throws Exception {
-    return new GroupPositions(admin, start.master).of(group, start.queue).isPresent();
+    return new GroupPositions(admin, start.master).fetchPosition(group, start.queue).isPresent();
   }
 }

@@ -38,17 +38,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupBacklog {
   /** A broker that does not know a message's time reports one from 1970. */
-  private static final Duration OLDEST = Duration.ofDays(365 * 50);
+  private static final Duration MAX_PLAUSIBLE_AGE = Duration.ofDays(365 * 50);
 
   private final DefaultMQAdminExt admin;
   private final String topic;
   private final String group;
-  private final Set<MessageQueue> waiting = new HashSet<>();
-  private final List<String> heldBack = new ArrayList<>();
-  private long messages;
-  private boolean exists;
+  private final Set<MessageQueue> queuesWithBacklog = new HashSet<>();
+  private final List<String> heldBackReasons = new ArrayList<>();
+  private long messageCount;
+  private boolean groupExists;
   private boolean ordered = true;
-  private boolean complete = true;
+  private boolean countComplete = true;
 
   GroupBacklog(DefaultMQAdminExt admin, String topic, String group) {
     this.admin = admin;
@@ -60,7 +60,7 @@ final class GroupBacklog {
   Backlog count(Collection<BrokerData> brokers) throws Exception {
     RetryTopics retries = new RetryTopics(admin, topic, group);
     for (BrokerData broker : brokers) {
-      count(Brokers.master(broker));
+      countOnBroker(Brokers.requireMaster(broker));
       for (GroupQueue queue : retries.popQueues(broker)) {
         countRetries(queue, ordered);
       }
@@ -68,30 +68,30 @@ final class GroupBacklog {
     for (GroupQueue queue : retries.classicQueues()) {
       countRetries(queue, true);
     }
-    if (!exists) {
+    if (!groupExists) {
       throw new TransportException(
           Verdict.REFUSED,
           "Group %s does not exist on the brokers of topic %s. Check its name. A group is created"
                   .formatted(group, topic)
               + " with the topic, by TopicSpec.groups, or by its first member");
     }
-    Quality quality = ordered && complete ? Quality.AT_MOST : Quality.ESTIMATE;
-    Backlog all = Backlog.ofAll(topic, group, messages, quality);
-    if (waiting.isEmpty()) {
+    Quality quality = ordered && countComplete ? Quality.AT_MOST : Quality.ESTIMATE;
+    Backlog all = Backlog.ofAll(topic, group, messageCount, quality);
+    if (queuesWithBacklog.isEmpty()) {
       // The reasons explain the whole backlog.
-      return all.heldBack(String.join("; ", heldBack));
+      return all.heldBack(String.join("; ", heldBackReasons));
     }
     // The position of an unordered group does not show its oldest message.
-    return ordered ? aged(all) : all;
+    return ordered ? withAge(all) : all;
   }
 
-  private void count(String broker) throws Exception {
+  private void countOnBroker(String broker) throws Exception {
     GroupPositions positions = new GroupPositions(admin, broker);
-    SubscriptionGroupConfig config = positions.config(group);
+    SubscriptionGroupConfig config = positions.fetchGroupConfig(group);
     if (config == null) {
       return;
     }
-    exists = true;
+    groupExists = true;
     ordered &= config.isConsumeMessageOrderly();
     Map<MessageQueue, TopicOffset> queues =
         new HashMap<>(admin.examineTopicStats(broker, topic).getOffsetTable());
@@ -100,29 +100,32 @@ final class GroupBacklog {
       if (queue.getValue().getMaxOffset() <= first) {
         continue;
       }
-      long next = Math.max(first, positions.of(group, queue.getKey()).orElse(first));
+      long next = Math.max(first, positions.fetchPosition(group, queue.getKey()).orElse(first));
       long left = Math.max(0, queue.getValue().getMaxOffset() - next);
-      messages += left;
+      messageCount += left;
       if (left > 0) {
-        waiting.add(queue.getKey());
+        queuesWithBacklog.add(queue.getKey());
       }
     }
   }
 
   /** The count of a classic retry topic includes the messages of the group's other topics. */
   private void countRetries(GroupQueue queue, boolean hiddenFromProxies) throws Exception {
-    Page bounds = bounds(queue);
+    Page bounds = fetchOffsetRange(queue);
     if (bounds == null) {
-      complete = false;
-      heldBack.add(
+      countComplete = false;
+      heldBackReasons.add(
           "%s cannot be counted: grant Get on group %s"
               .formatted(queue, NamespaceUtil.withOutRetryAndDLQ(queue.queue().getTopic())));
       return;
     }
-    long left = Math.max(0, bounds.end() - Math.max(bounds.first(), queue.position().orElse(0)));
-    messages += left;
+    long left =
+        Math.max(
+            0,
+            bounds.endOffset() - Math.max(bounds.firstOffset(), queue.fetchPosition().orElse(0)));
+    messageCount += left;
     if (left > 0 && hiddenFromProxies) {
-      heldBack.add(
+      heldBackReasons.add(
           "up to %d wait in %s, which only consumers with namesrv read".formatted(left, queue));
     }
   }
@@ -131,7 +134,7 @@ final class GroupBacklog {
    * The offsets of a retry queue; null without the permission. A broker takes the name of a pop
    * retry topic for that of another group when it checks Get, but not when it checks Sub.
    */
-  private @Nullable Page bounds(GroupQueue queue) throws Exception {
+  private @Nullable Page fetchOffsetRange(GroupQueue queue) throws Exception {
     try {
       TopicOffset offsets =
           admin
@@ -157,11 +160,11 @@ final class GroupBacklog {
    * Adds the backlog's age, using only the brokers' clocks: each reports how long ago it stored the
    * next message.
    */
-  private Backlog aged(Backlog all) throws Exception {
+  private Backlog withAge(Backlog all) throws Exception {
     return admin.queryConsumeTimeSpan(topic, group).stream()
-        .filter(span -> waiting.contains(span.getMessageQueue()))
+        .filter(span -> queuesWithBacklog.contains(span.getMessageQueue()))
         .mapToLong(QueueTimeSpan::getDelayTime)
-        .filter(delay -> delay >= 0 && delay < OLDEST.toMillis())
+        .filter(delay -> delay >= 0 && delay < MAX_PLAUSIBLE_AGE.toMillis())
         .max()
         .stream()
         .mapToObj(Duration::ofMillis)

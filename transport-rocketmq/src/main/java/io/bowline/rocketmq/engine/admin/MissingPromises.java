@@ -19,14 +19,14 @@ final class MissingPromises {
    * @param normal whether the topic has the type NORMAL
    * @param differing by broker, the settings of the group where they are not Bowline's
    */
-  static Optional<String> of(
+  static Optional<String> describe(
       String topic, boolean normal, String group, Map<String, SubscriptionGroupConfig> differing) {
     List<String> parts = new ArrayList<>();
     if (normal) {
-      parts.add("The topic has message.type NORMAL: " + NormalTopics.CONSEQUENCE);
+      parts.add("The topic has message.type NORMAL: " + NormalTopics.NO_ORDER_EXPLANATION);
     }
     if (!differing.isEmpty()) {
-      parts.add(ofGroup(group, differing));
+      parts.add(describeGroup(group, differing));
     }
     return parts.isEmpty()
         ? Optional.empty()
@@ -35,7 +35,8 @@ final class MissingPromises {
                 .formatted(topic, group, String.join(". ", parts)));
   }
 
-  private static String ofGroup(String group, Map<String, SubscriptionGroupConfig> differing) {
+  private static String describeGroup(
+      String group, Map<String, SubscriptionGroupConfig> differing) {
     boolean orderly =
         differing.values().stream().allMatch(SubscriptionGroupConfig::isConsumeMessageOrderly);
     long retries =
@@ -52,8 +53,8 @@ final class MissingPromises {
                     + " order, and there is no gap detection by numbers. ",
             retries + 1,
             group,
-            GroupSetup.NEVER_TO_DLQ,
+            GroupSetup.UNREACHABLE_RETRY_LIMIT,
             String.join(", then with -b ", differing.keySet()),
-            orderly ? "" : ". " + GroupSetup.BEFORE_ORDER);
+            orderly ? "" : ". " + GroupSetup.WAITING_RETRIES_WARNING);
   }
 }

@@ -35,20 +35,20 @@ final class NoAdmin implements TopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(NoAdmin.class);
 
   private final RocketSettings settings;
-  private final Set<String> warned = ConcurrentHashMap.newKeySet();
+  private final Set<String> warnedSubscriptions = ConcurrentHashMap.newKeySet();
 
   NoAdmin(RocketSettings settings) {
     this.settings = settings;
   }
 
   @Override
-  public OptionalInt lanes(String topic) {
+  public OptionalInt storedLaneCount(String topic) {
     return OptionalInt.empty();
   }
 
   @Override
-  public Predicate<String> prepare(String topic, String group) {
-    if (warned.add(topic + "@" + group)) {
+  public Predicate<String> prepareGroup(String topic, String group) {
+    if (warnedSubscriptions.add(topic + "@" + group)) {
       log.warn(
           "Whether group {} exists, is in order and starts with the oldest message of topic {}"
               + " cannot be verified: order and gap detection need an orderly group and a FIFO"
@@ -62,7 +62,7 @@ final class NoAdmin implements TopicAdmin {
   }
 
   @Override
-  public boolean start(String topic, String group, Optional<Instant> time) {
+  public boolean storeGroupStart(String topic, String group, Optional<Instant> time) {
     throw new TransportException(
         Verdict.REFUSED,
         "The proxy at %s cannot choose where group %s of topic %s starts: add namesrv=host:9876 to the address"
@@ -70,7 +70,7 @@ final class NoAdmin implements TopicAdmin {
   }
 
   @Override
-  public void watch(RocketMember member, RocketMessages messages, GroupNews news) {
+  public void startGroupWatch(RocketMember member, RocketMessages messages, GroupNews news) {
     // Nothing can be watched without a name server; prepareGroup has warned about that.
   }
 
@@ -120,7 +120,7 @@ final class NoAdmin implements TopicAdmin {
         topic,
         Durability.UNVERIFIED,
         Fact.unknown("the proxy does not report it", "add namesrv=host:9876 to the address"),
-        new BrokerFindings(topic, brokers).all());
+        new BrokerFindings(topic, brokers).checkAll());
   }
 
   @Override

@@ -66,42 +66,42 @@ final class RocketAdmin implements TopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(RocketAdmin.class);
 
   /** The messages in one answer to a cursor. Few, since each may be decompressed to 4 MiB. */
-  private static final int CURSOR_PAGE = 8;
+  private static final int CURSOR_PAGE_SIZE = 8;
 
   private final RocketSettings settings;
   private final RocketClient client;
   private final DefaultMQAdminExt admin;
   private final OncePerMinute warnings = new OncePerMinute();
-  private final Object changing = new Object();
-  private final WatchSchedule watches;
+  private final Object changeLock = new Object();
+  private final WatchSchedule watchSchedule;
   private boolean started;
   private boolean closed;
 
   RocketAdmin(RocketSettings settings, RocketClient client) {
     this.settings = settings;
     this.client = client;
-    watches = new WatchSchedule(client.workers());
+    watchSchedule = new WatchSchedule(client.workers());
     admin =
         new DefaultMQAdminExt(
             new AdminSignature(client.login()), settings.connectTimeout().toMillis());
-    admin.setNamesrvAddr(settings.namesrv().orElse(""));
+    admin.setNamesrvAddr(settings.nameServers().orElse(""));
     // Unique, because two admins in one process would share connections, and closing one would
     // close both.
     admin.setInstanceName("bowline-" + UUID.randomUUID());
   }
 
   private interface Call<T> {
-    T of(DefaultMQAdminExt admin) throws Exception;
+    T run(DefaultMQAdminExt admin) throws Exception;
   }
 
   /**
    * Runs one change at a time, with the latest credentials, since a broker has the same code for
    * outdated ones and for a missing permission.
    */
-  private <T> T change(String what, Call<T> call) {
-    synchronized (changing) {
-      client.login().update();
-      return ask(what, call);
+  private <T> T runChange(String what, Call<T> call) {
+    synchronized (changeLock) {
+      client.login().renewAndWait();
+      return runRequest(what, call);
     }
   }
 
@@ -116,42 +116,42 @@ final class RocketAdmin implements TopicAdmin {
     }
   }
 
-  private <T> T ask(String what, Call<T> call) {
+  private <T> T runRequest(String what, Call<T> call) {
     try {
       ensureStarted(what);
-      return authorized(call);
+      return callWithLoginRetry(call);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw failed(Verdict.UNKNOWN, what, e);
+      throw requestFailure(Verdict.UNKNOWN, what, e);
     } catch (TransportException e) {
       throw e;
     } catch (MQBrokerException e) {
-      throw failed(Verdict.REFUSED, what, e);
+      throw requestFailure(Verdict.REFUSED, what, e);
     } catch (Exception e) {
-      throw failed(Verdict.UNKNOWN, what, e);
+      throw requestFailure(Verdict.UNKNOWN, what, e);
     }
   }
 
   /** Repeats a refused call once, if there are new credentials. */
-  private <T> T authorized(Call<T> call) throws Exception {
-    Credentials used = client.login().current();
+  private <T> T callWithLoginRetry(Call<T> call) throws Exception {
+    Credentials used = client.login().currentCredentials();
     try {
-      return answered(call);
+      return callWithFailover(call);
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      if (!client.login().replace(used).join()) {
+      if (!client.login().replaceRefused(used).join()) {
         throw e;
       }
-      return answered(call);
+      return callWithFailover(call);
     }
   }
 
   /** The client fails if a name server is down, and uses the next one at the next call. */
-  private <T> T answered(Call<T> call) throws Exception {
-    int servers = settings.namesrv().orElse("").split(";").length;
+  private <T> T callWithFailover(Call<T> call) throws Exception {
+    int servers = settings.nameServers().orElse("").split(";").length;
     for (int tried = 1; ; tried++) {
       try {
-        return call.of(admin);
+        return call.run(admin);
       } catch (RemotingConnectException e) {
         if (tried >= servers) {
           throw e;
@@ -161,28 +161,28 @@ final class RocketAdmin implements TopicAdmin {
     }
   }
 
-  private TransportException failed(Verdict verdict, String what, Exception cause) {
+  private TransportException requestFailure(Verdict verdict, String what, Exception cause) {
     return new TransportException(
         verdict,
         "%s by name server %s failed: %s"
-            .formatted(what, settings.namesrv().orElse(""), RocketVerdicts.described(cause)),
+            .formatted(what, settings.nameServers().orElse(""), RocketVerdicts.describe(cause)),
         cause);
   }
 
   @Override
-  public OptionalInt lanes(String topic) {
-    return ask("Asking for the lanes of " + topic, admin -> LaneRecord.read(admin, topic));
+  public OptionalInt storedLaneCount(String topic) {
+    return runRequest("Asking for the lanes of " + topic, admin -> LaneRecord.read(admin, topic));
   }
 
   @Override
   public QueueLayout storedLayout(String topic) {
-    return ask(
+    return runRequest(
         "Asking for the recorded masters of " + topic, admin -> LayoutRecord.read(admin, topic));
   }
 
   @Override
   public void storeLayout(String topic, QueueLayout layout) {
-    ask(
+    runRequest(
         "Recording the masters of " + topic,
         admin -> {
           LayoutRecord.write(admin, topic, layout);
@@ -192,107 +192,109 @@ final class RocketAdmin implements TopicAdmin {
 
   @Override
   public Optional<QueueLayout> registeredLayout(String topic) {
-    return ask(
-        "Asking for the masters of " + topic, admin -> LayoutRecord.registered(admin, topic));
+    return runRequest(
+        "Asking for the masters of " + topic, admin -> LayoutRecord.fetchRegistered(admin, topic));
   }
 
   @Override
   public Provisioning provide(TopicSpec spec, Mode mode) {
-    String topic = RocketNames.topic(spec.topic());
+    String topic = RocketNames.toBrokerTopic(spec.topic());
     String what = (mode == Mode.MAKE ? "Creating topic " : "Checking topic ") + topic;
-    Provisioning found = ask(what, admin -> described(admin, spec, mode));
+    Provisioning found = runRequest(what, admin -> describeProvisioning(admin, spec, mode));
     if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
-      change(what, admin -> made(admin, topic, spec.lanes()));
+      runChange(what, admin -> ensureTopic(admin, topic, spec.lanes()));
       awaitVisible(topic);
-      spec.groups().forEach(group -> prepare(topic, RocketNames.group(group)));
+      spec.groups().forEach(group -> prepareGroup(topic, RocketNames.toBrokerGroup(group)));
     }
     return found;
   }
 
   @Override
   public void delete(TopicSpec spec) {
-    String topic = RocketNames.topic(spec.topic());
-    List<String> groups = spec.groups().stream().map(RocketNames::group).toList();
-    change(
+    String topic = RocketNames.toBrokerTopic(spec.topic());
+    List<String> groups = spec.groups().stream().map(RocketNames::toBrokerGroup).toList();
+    runChange(
         "Deleting topic " + topic,
         admin -> {
-          TopicDeletion.run(admin, masters(admin), topic, groups);
+          TopicDeletion.deleteWithGroups(admin, clusterMasters(admin), topic, groups);
           return true;
         });
   }
 
   /** Describes the present state of a topic and its groups, before anything is created. */
-  private Provisioning described(DefaultMQAdminExt admin, TopicSpec spec, Mode mode)
+  private Provisioning describeProvisioning(DefaultMQAdminExt admin, TopicSpec spec, Mode mode)
       throws Exception {
-    String topic = RocketNames.topic(spec.topic());
+    String topic = RocketNames.toBrokerTopic(spec.topic());
     TopicProvision provision = new TopicProvision(admin, spec, mode);
-    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
     if (brokers.isEmpty()) {
-      return provision.absent(masters(admin));
+      return provision.describeNewTopic(clusterMasters(admin));
     }
-    int lanes = LaneRecord.read(admin, topic).orElse(settings.lanes());
-    return provision.found(lanes, Brokers.mastersLeft(brokers), Brokers.headless(brokers));
+    int lanes = LaneRecord.read(admin, topic).orElse(settings.defaultLanes());
+    return provision.describeExistingTopic(
+        lanes, Brokers.availableMasters(brokers), Brokers.namesWithoutMaster(brokers));
   }
 
-  private boolean made(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
-    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+  private boolean ensureTopic(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
+    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
     Map<String, TopicConfig> found = new LinkedHashMap<>();
-    for (String master : brokers.isEmpty() ? Set.<String>of() : Brokers.mastersLeft(brokers)) {
+    for (String master : brokers.isEmpty() ? Set.<String>of() : Brokers.availableMasters(brokers)) {
       TopicConfig config = admin.examineTopicConfig(master, topic);
-      OrderedTopic.require(config);
+      OrderedTopic.requireFifo(config);
       found.put(master, config);
     }
     // The number of lanes is written first, so that a client which sees the topic sees its
     // lanes.
-    LaneRecord.write(admin, topic, lanes);
+    LaneRecord.writeToNameServers(admin, topic, lanes);
     for (Map.Entry<String, TopicConfig> one : found.entrySet()) {
-      if (LaneRecord.in(one.getValue().getTopicSysFlag()).isEmpty()) {
+      if (LaneRecord.decodeFromFlags(one.getValue().getTopicSysFlag()).isEmpty()) {
         admin.createAndUpdateTopicConfig(
             one.getKey(), OrderedTopic.withLanes(one.getValue(), lanes));
       }
     }
     if (brokers.isEmpty()) {
-      create(admin, topic, lanes);
+      createTopic(admin, topic, lanes);
     } else {
       QueueLayout recorded = LayoutRecord.read(admin, topic);
-      if (!recorded.queues().isEmpty()) {
+      if (!recorded.queuesByMaster().isEmpty()) {
         LayoutRecord.write(admin, topic, recorded); // for name servers that lack it
       }
     }
     return true;
   }
 
-  private void create(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
-    Set<String> masters = masters(admin);
-    if (!LayoutRecord.read(admin, topic).queues().isEmpty()) {
+  private void createTopic(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
+    Set<String> masters = clusterMasters(admin);
+    if (!LayoutRecord.read(admin, topic).queuesByMaster().isEmpty()) {
       // Clears that of a deleted namesake.
       LayoutRecord.write(admin, topic, QueueLayout.NONE);
     }
     for (String master : masters) {
-      admin.createAndUpdateTopicConfig(master, OrderedTopic.of(topic, settings.queues(), lanes));
+      admin.createAndUpdateTopicConfig(
+          master, OrderedTopic.newConfig(topic, settings.queuesPerBroker(), lanes));
     }
     // Waits until all masters have registered the topic: a proxy that is asked earlier would
     // spread the lanes over only some of them.
     long end = System.nanoTime() + settings.connectTimeout().toNanos();
-    while (Brokers.of(admin, topic).size() < masters.size() && System.nanoTime() - end < 0) {
-      RocketClient.pause();
+    while (Brokers.ofTopic(admin, topic).size() < masters.size() && System.nanoTime() - end < 0) {
+      RocketClient.pauseBeforeRetry();
     }
   }
 
-  private Set<String> masters(DefaultMQAdminExt admin) throws Exception {
-    return Brokers.masters(admin, settings.cluster());
+  private Set<String> clusterMasters(DefaultMQAdminExt admin) throws Exception {
+    return Brokers.mastersOfCluster(admin, settings.cluster());
   }
 
   /** The topics with a stored number of lanes. */
   @Override
   public List<String> topics() {
-    return ask(
+    return runRequest(
         "Listing the topics",
         admin -> {
           Set<String> recorded =
-              LaneRecord.topics(
+              LaneRecord.recordedTopics(
                   admin,
-                  Brokers.mastersLeft(
+                  Brokers.availableMasters(
                       admin.examineBrokerClusterInfo().getBrokerAddrTable().values()));
           return admin.fetchAllTopicList().getTopicList().stream()
               .filter(recorded::contains)
@@ -304,24 +306,24 @@ final class RocketAdmin implements TopicAdmin {
   /** Waits until the proxy reports a new topic. */
   private void awaitVisible(String topic) {
     long end = System.nanoTime() + settings.connectTimeout().toNanos();
-    while (!client.exists(topic)) {
+    while (!client.topicExists(topic)) {
       if (System.nanoTime() - end > 0) {
         throw new TransportException(
             Verdict.UNKNOWN,
             "Topic %s was created, but the proxy at %s did not report it within %s"
                 .formatted(topic, settings.endpoints(), settings.connectTimeout()));
       }
-      RocketClient.pause();
+      RocketClient.pauseBeforeRetry();
     }
   }
 
   @Override
-  public Predicate<String> prepare(String topic, String group) {
-    return this.<Predicate<String>>change(
+  public Predicate<String> prepareGroup(String topic, String group) {
+    return this.<Predicate<String>>runChange(
         "Preparing group " + group + " for topic " + topic,
         admin -> {
           try {
-            return prepare(admin, topic, group)::contains;
+            return prepareAtMasters(admin, topic, group)::contains;
           } catch (MQBrokerException e) {
             Brokers.rethrowUnlessForbidden(e);
             log.warn(
@@ -337,24 +339,25 @@ final class RocketAdmin implements TopicAdmin {
   }
 
   /** Returns the names of the masters at which the group has its start. */
-  private List<String> prepare(DefaultMQAdminExt admin, String topic, String group)
+  private List<String> prepareAtMasters(DefaultMQAdminExt admin, String topic, String group)
       throws Exception {
-    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
     if (brokers.isEmpty()) {
       return List.of();
     }
     Map<String, SubscriptionGroupConfig> differing =
-        new GroupSetup(admin, group).ensure(Brokers.mastersBeside(admin, brokers));
+        new GroupSetup(admin, group).ensureGroup(Brokers.mastersOfSameClusters(admin, brokers));
     boolean normal = false;
-    for (String master : Brokers.mastersLeft(brokers)) {
+    for (String master : Brokers.availableMasters(brokers)) {
       new GroupPositions(admin, master).ensureStart(topic, group);
       normal |=
-          OrderedTopic.type(admin.examineTopicConfig(master, topic)).equals(NormalTopics.TYPE);
+          OrderedTopic.messageTypeOf(admin.examineTopicConfig(master, topic))
+              .equals(NormalTopics.TYPE);
     }
-    MissingPromises.of(topic, normal, group, differing)
+    MissingPromises.describe(topic, normal, group, differing)
         .filter(warnings::allows)
         .ifPresent(line -> log.warn("{}", line));
-    List<String> headless = Brokers.headless(brokers);
+    List<String> headless = Brokers.namesWithoutMaster(brokers);
     if (!headless.isEmpty()) {
       log.warn(
           "Brokers {} of topic {} have no master. The members of group {} read them when they are"
@@ -370,66 +373,70 @@ final class RocketAdmin implements TopicAdmin {
   }
 
   @Override
-  public boolean start(String topic, String group, Optional<Instant> time) {
-    return change(
+  public boolean storeGroupStart(String topic, String group, Optional<Instant> time) {
+    return runChange(
         "Storing the start of group " + group + " in topic " + topic,
-        admin -> new FirstPositions(admin, topic, group).store(brokersOf(topic), time));
+        admin -> new FirstPositions(admin, topic, group).storeStart(requireBrokers(topic), time));
   }
 
   @Override
-  public void watch(RocketMember member, RocketMessages messages, GroupNews news) {
-    String topic = RocketNames.topic(member.topic().name());
-    String group = RocketNames.group(member.group());
+  public void startGroupWatch(RocketMember member, RocketMessages messages, GroupNews news) {
+    String topic = RocketNames.toBrokerTopic(member.topic().name());
+    String group = RocketNames.toBrokerGroup(member.group());
     RetryTopics topics =
-        ask("Watching group " + group, admin -> new RetryTopics(admin, topic, group));
-    new GroupWatch(topics, member, messages, news, watches).start();
+        runRequest("Watching group " + group, admin -> new RetryTopics(admin, topic, group));
+    new GroupWatch(topics, member, messages, news, watchSchedule).start();
   }
 
   @Override
   public Backlog backlog(String topic, String group) {
-    String asked = RocketNames.topic(topic);
-    String reader = RocketNames.group(group);
+    String asked = RocketNames.toBrokerTopic(topic);
+    String reader = RocketNames.toBrokerGroup(group);
     Backlog left =
-        ask(
+        runRequest(
             "Counting what is left of topic " + asked + " for group " + reader,
             admin ->
                 new GroupBacklog(admin, asked, reader)
-                    .count(LayoutRecord.complete(admin, asked, brokersOf(asked))));
+                    .count(
+                        LayoutRecord.requireAllRecordedBrokers(
+                            admin, asked, requireBrokers(asked))));
     return new Backlog(
         topic, group, left.messages(), left.lanes(), left.quality(), left.age(), left.heldBack());
   }
 
   @Override
-  public Optional<BacklogCursor> cursor(
+  public Optional<BacklogCursor> openCursor(
       SubscribedTopic topic, String group, RocketMessages messages) {
-    String asked = RocketNames.topic(topic.name());
-    String reader = RocketNames.group(group);
+    String asked = RocketNames.toBrokerTopic(topic.name());
+    String reader = RocketNames.toBrokerGroup(group);
     String what = "Reading what is left of topic " + asked + " for group " + reader;
     RocketCursor cursor =
         new RocketCursor(
             topic,
             messages,
-            (queue, offset) -> ask(what, admin -> queue.read(offset, CURSOR_PAGE)));
-    return ask(
+            (queue, offset) -> runRequest(what, admin -> queue.read(offset, CURSOR_PAGE_SIZE)));
+    return runRequest(
         what,
         admin ->
             cursor.open(
-                admin, LayoutRecord.complete(admin, asked, Brokers.of(admin, asked)), reader));
+                admin,
+                LayoutRecord.requireAllRecordedBrokers(admin, asked, Brokers.ofTopic(admin, asked)),
+                reader));
   }
 
   /** The groups with a position in the topic. Two hyphens in a name are shown as a dot. */
   @Override
   public List<String> groups(String topic) {
-    String asked = RocketNames.topic(topic);
-    return ask(
+    String asked = RocketNames.toBrokerTopic(topic);
+    return runRequest(
         "Listing the groups of topic " + asked,
         admin -> {
           Set<String> groups = new TreeSet<>();
-          for (String master : Brokers.masters(Brokers.of(admin, asked))) {
-            Brokers.api(admin)
+          for (String master : Brokers.requireMasters(Brokers.ofTopic(admin, asked))) {
+            Brokers.internalApi(admin)
                 .queryTopicConsumeByWho(master, asked, settings.connectTimeout().toMillis())
                 .getGroupList()
-                .forEach(name -> groups.add(RocketNames.withDots(name)));
+                .forEach(name -> groups.add(RocketNames.fromBrokerName(name)));
           }
           return List.copyOf(groups);
         });
@@ -437,11 +444,11 @@ final class RocketAdmin implements TopicAdmin {
 
   @Override
   public OptionalLong maxMessageBytes(String topic) {
-    return ask(
+    return runRequest(
         "Asking for the largest message",
         admin -> {
           LongStream.Builder limits = LongStream.builder();
-          for (String master : masters(admin)) {
+          for (String master : clusterMasters(admin)) {
             try {
               Optional.ofNullable(admin.getBrokerConfig(master).getProperty("maxMessageSize"))
                   .map(Long::valueOf)
@@ -460,7 +467,7 @@ final class RocketAdmin implements TopicAdmin {
     Set<String> addresses = new TreeSet<>();
     try {
       for (BrokerData broker :
-          ask(
+          runRequest(
               "Listing the brokers",
               admin -> admin.examineBrokerClusterInfo().getBrokerAddrTable().values())) {
         names.add(broker.getCluster());
@@ -474,11 +481,11 @@ final class RocketAdmin implements TopicAdmin {
 
   @Override
   public Map<String, String> versions() {
-    return ask(
+    return runRequest(
         "Asking for the versions of the brokers",
         admin -> {
           Set<String> found = new TreeSet<>();
-          for (String master : masters(admin)) {
+          for (String master : clusterMasters(admin)) {
             found.add(
                 admin
                     .fetchBrokerRuntimeStats(master)
@@ -491,23 +498,23 @@ final class RocketAdmin implements TopicAdmin {
 
   @Override
   public TopicAudit audit(String topic) {
-    String asked = RocketNames.topic(topic);
-    return RocketAudit.of(
+    String asked = RocketNames.toBrokerTopic(topic);
+    return RocketAudit.auditTopic(
         topic,
         () ->
-            ask(
+            runRequest(
                 "Reading the brokers of topic " + asked,
-                admin -> RocketAudit.facts(admin, asked, brokersOf(asked))));
+                admin -> RocketAudit.readBrokerFacts(admin, asked, requireBrokers(asked))));
   }
 
   /** The brokers of a topic that must exist. */
-  private Collection<BrokerData> brokersOf(String topic) throws Exception {
-    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+  private Collection<BrokerData> requireBrokers(String topic) throws Exception {
+    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
     if (brokers.isEmpty()) {
       throw new TransportException(
           Verdict.REFUSED,
           "Topic %s is on no broker that name server %s knows. Check its name"
-              .formatted(topic, settings.namesrv().orElse("")));
+              .formatted(topic, settings.nameServers().orElse("")));
     }
     return brokers;
   }

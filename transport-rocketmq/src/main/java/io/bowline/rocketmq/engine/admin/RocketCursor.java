@@ -46,12 +46,12 @@ final class RocketCursor implements BacklogCursor {
 
   private final SubscribedTopic topic;
   private final RocketMessages messages;
-  private final BiFunction<GroupQueue, Long, Page> pages;
-  private final Deque<Range> ranges = new ArrayDeque<>();
-  private final List<Range> retained = new ArrayList<>();
+  private final BiFunction<GroupQueue, Long, Page> pageReader;
+  private final Deque<Range> remainingRanges = new ArrayDeque<>();
+  private final List<Range> retainedRanges = new ArrayList<>();
 
-  /** The group's positions, by the {@linkplain #name names} of the queues. */
-  private final Map<String, Long> positions = new HashMap<>();
+  /** The group's positions, by the {@linkplain #queueName names} of the queues. */
+  private final Map<String, Long> positionsByQueue = new HashMap<>();
 
   private final List<Loss> losses = new ArrayList<>();
   private long size;
@@ -59,13 +59,15 @@ final class RocketCursor implements BacklogCursor {
   /**
    * A cursor that must be {@linkplain #open opened}.
    *
-   * @param pages reads a queue from an offset on
+   * @param pageReader reads a queue from an offset on
    */
   RocketCursor(
-      SubscribedTopic topic, RocketMessages messages, BiFunction<GroupQueue, Long, Page> pages) {
+      SubscribedTopic topic,
+      RocketMessages messages,
+      BiFunction<GroupQueue, Long, Page> pageReader) {
     this.topic = topic;
     this.messages = messages;
-    this.pages = pages;
+    this.pageReader = pageReader;
   }
 
   /**
@@ -75,67 +77,71 @@ final class RocketCursor implements BacklogCursor {
   Optional<BacklogCursor> open(
       DefaultMQAdminExt admin, Collection<BrokerData> brokers, String group) throws Exception {
     try {
-      return positioned(admin, brokers, group);
+      return loadPositions(admin, brokers, group);
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
       return Optional.empty(); // a member needs only Sub
     }
   }
 
-  private Optional<BacklogCursor> positioned(
+  private Optional<BacklogCursor> loadPositions(
       DefaultMQAdminExt admin, Collection<BrokerData> brokers, String group) throws Exception {
     for (BrokerData broker : brokers) {
       SubscriptionGroupConfig config =
-          new GroupPositions(admin, Brokers.master(broker)).config(group);
+          new GroupPositions(admin, Brokers.requireMaster(broker)).fetchGroupConfig(group);
       if (config == null || !config.isConsumeMessageOrderly()) {
         return Optional.empty();
       }
     }
-    ranges.clear();
-    retained.clear();
+    remainingRanges.clear();
+    retainedRanges.clear();
     losses.clear();
-    for (GroupQueue queue : GroupQueue.of(admin, RocketNames.topic(topic.name()), group)) {
-      OptionalLong position = queue.position();
+    for (GroupQueue queue :
+        GroupQueue.findAll(admin, RocketNames.toBrokerTopic(topic.name()), group)) {
+      OptionalLong position = queue.fetchPosition();
       Page bounds = queue.read(position.orElse(0), 1);
-      if (position.isPresent() && position.getAsLong() < bounds.first()) {
-        losses.add(QueueLosses.retention(topic, name(queue), position.getAsLong(), bounds.first()));
+      if (position.isPresent() && position.getAsLong() < bounds.firstOffset()) {
+        losses.add(
+            QueueLosses.byRetention(
+                topic, queueName(queue), position.getAsLong(), bounds.firstOffset()));
       }
-      keep(queue, Math.max(bounds.first(), position.orElse(0)), bounds.end());
-      retained.add(new Range(queue, bounds.first(), bounds.end()));
-      positions.put(name(queue), position.orElse(0));
+      pushRangeIfNotEmpty(
+          queue, Math.max(bounds.firstOffset(), position.orElse(0)), bounds.endOffset());
+      retainedRanges.add(new Range(queue, bounds.firstOffset(), bounds.endOffset()));
+      positionsByQueue.put(queueName(queue), position.orElse(0));
     }
-    count();
+    updateSize();
     return Optional.of(this);
   }
 
-  private void count() {
-    size = ranges.stream().mapToLong(range -> range.end - range.from).sum();
+  private void updateSize() {
+    size = remainingRanges.stream().mapToLong(range -> range.end - range.from).sum();
   }
 
   @Override
   public Predicate<Origin> unacknowledged() {
     return at -> {
       MessagePosition place = MessagePosition.parse(at.position());
-      return place.offset() >= positions.getOrDefault(place.queue(), 0L);
+      return place.offset() >= positionsByQueue.getOrDefault(place.queue(), 0L);
     };
   }
 
   /** Reads all queues, since the client chooses the queue of a lane. */
   @Override
   public void rewind(@Nullable String key) {
-    ranges.clear();
-    retained.forEach(range -> keep(range.queue, range.from, range.end));
-    count();
+    remainingRanges.clear();
+    retainedRanges.forEach(range -> pushRangeIfNotEmpty(range.queue, range.from, range.end));
+    updateSize();
   }
 
-  private void keep(GroupQueue queue, long from, long end) {
+  private void pushRangeIfNotEmpty(GroupQueue queue, long from, long end) {
     if (from < end) {
-      ranges.addFirst(new Range(queue, from, end));
+      remainingRanges.addFirst(new Range(queue, from, end));
     }
   }
 
   /** The name of a queue, as a member's {@link MessagePosition} has it. */
-  private static String name(GroupQueue queue) {
+  private static String queueName(GroupQueue queue) {
     return queue.queue().getBrokerName() + "/" + queue.queue().getQueueId();
   }
 
@@ -149,31 +155,31 @@ final class RocketCursor implements BacklogCursor {
     if (isAtEnd()) {
       return List.of();
     }
-    Range range = ranges.getFirst();
-    List<MessageExt> found = pages.apply(range.queue, range.from).messages();
+    Range range = remainingRanges.getFirst();
+    List<MessageExt> found = pageReader.apply(range.queue, range.from).messages();
     if (found.isEmpty()) {
       throw new TransportException(
           Verdict.UNKNOWN,
           "Queue %s returned nothing at offset %d, before its end at %d: the broker may have removed messages meanwhile. Try again"
               .formatted(range.queue, range.from, range.end));
     }
-    ranges.removeFirst();
-    keep(range.queue, found.get(found.size() - 1).getQueueOffset() + 1, range.end);
+    remainingRanges.removeFirst();
+    pushRangeIfNotEmpty(range.queue, found.get(found.size() - 1).getQueueOffset() + 1, range.end);
     return found.stream()
         .filter(message -> message.getQueueOffset() < range.end)
-        .map(message -> delivery(range.queue, message))
+        .map(message -> toDelivery(range.queue, message))
         .toList();
   }
 
-  private Delivery delivery(GroupQueue queue, MessageExt message) {
+  private Delivery toDelivery(GroupQueue queue, MessageExt message) {
     MessagePosition place =
-        new MessagePosition(name(queue), message.getQueueOffset(), message.getMsgId());
-    return messages.read(StoredMessages.content(message), place, 1, topic);
+        new MessagePosition(queueName(queue), message.getQueueOffset(), message.getMsgId());
+    return messages.toDelivery(StoredMessages.toContent(message), place, 1, topic);
   }
 
   @Override
   public boolean isAtEnd() {
-    return ranges.isEmpty();
+    return remainingRanges.isEmpty();
   }
 
   @Override

@@ -22,7 +22,7 @@ import java.util.function.Predicate;
 public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
 
   /** The stored number of lanes of a topic; empty if there is none. */
-  OptionalInt lanes(String topic);
+  OptionalInt storedLaneCount(String topic);
 
   /** The queues over which a topic's lanes were last spread; none if that is not recorded. */
   default QueueLayout storedLayout(String topic) {
@@ -43,16 +43,16 @@ public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
    * @return whether a master may be read now: not one that the name server lacks, although a proxy
    *     still reports it. True for all if this admin cannot prepare groups
    */
-  Predicate<String> prepare(String topic, String group);
+  Predicate<String> prepareGroup(String topic, String group);
 
   /** Implements {@link io.bowline.transport.Transport#startGroup}. */
-  boolean start(String topic, String group, Optional<Instant> time);
+  boolean storeGroupStart(String topic, String group, Optional<Instant> time);
 
   /** Starts to look for a member's retries and losses at the brokers, until its news are closed. */
-  void watch(RocketMember member, RocketMessages messages, GroupNews news);
+  void startGroupWatch(RocketMember member, RocketMessages messages, GroupNews news);
 
   /** Implements {@link #browse(String, String)}; empty by default. */
-  default Optional<BacklogCursor> cursor(
+  default Optional<BacklogCursor> openCursor(
       SubscribedTopic topic, String group, RocketMessages messages) {
     return Optional.empty();
   }
@@ -72,7 +72,7 @@ public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
    * without one its dependencies may be excluded.
    */
   static TopicAdmin of(RocketSettings settings, RocketClient client) {
-    if (settings.namesrv().isEmpty()) {
+    if (settings.nameServers().isEmpty()) {
       return new NoAdmin(settings);
     }
     try {

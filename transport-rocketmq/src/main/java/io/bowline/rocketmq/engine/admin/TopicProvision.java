@@ -23,7 +23,8 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
  * RocketMQ's own names. Confined to one thread.
  */
 final class TopicProvision {
-  private static final String IN_ORDER = "consumeMessageOrderly true, retryMaxTimes at least %d";
+  private static final String ORDERED_GROUP_FORMAT =
+      "consumeMessageOrderly true, retryMaxTimes at least %d";
 
   private final DefaultMQAdminExt admin;
   private final String topic;
@@ -33,84 +34,87 @@ final class TopicProvision {
 
   TopicProvision(DefaultMQAdminExt admin, TopicSpec spec, Mode mode) {
     this.admin = admin;
-    this.topic = RocketNames.topic(spec.topic());
+    this.topic = RocketNames.toBrokerTopic(spec.topic());
     this.spec = spec;
     this.mode = mode;
   }
 
   /** Lists the parts of a topic that does not exist yet. */
-  Provisioning absent(Set<String> masters) {
+  Provisioning describeNewTopic(Set<String> masters) {
     parts.add(
         Part.absent(
-            mode, "topic " + topic, "%d lanes, %s".formatted(spec.lanes(), OrderedTopic.WANTED)));
+            mode,
+            "topic " + topic,
+            "%d lanes, %s".formatted(spec.lanes(), OrderedTopic.TYPE_DESCRIPTION)));
     for (String group : spec.groups()) {
       for (String master : masters) {
-        parts.add(missing(RocketNames.group(group), master));
+        parts.add(missingGroupPart(RocketNames.toBrokerGroup(group), master));
       }
     }
-    return described(spec.lanes());
+    return toProvisioning(spec.lanes());
   }
 
   /**
    * Compares an existing topic and its groups with the wanted ones.
    *
    * @param masters of its brokers
-   * @param headless its brokers without a master at present, which cannot be reached
+   * @param brokersWithoutMaster its brokers without a master at present, which cannot be reached
    */
-  Provisioning found(int lanes, Set<String> masters, List<String> headless) throws Exception {
+  Provisioning describeExistingTopic(
+      int lanes, Set<String> masters, List<String> brokersWithoutMaster) throws Exception {
     parts.add(
         Part.compared("topic " + topic, Plural.of(spec.lanes(), "lane"), Plural.of(lanes, "lane")));
     for (String master : masters) {
       TopicConfig config = admin.examineTopicConfig(master, topic);
       String where = "message.type of topic %s at %s".formatted(topic, master);
-      parts.add(Part.compared(where, OrderedTopic.TYPE, OrderedTopic.type(config)));
+      parts.add(Part.compared(where, OrderedTopic.TYPE, OrderedTopic.messageTypeOf(config)));
     }
-    for (String broker : headless) {
+    for (String broker : brokersWithoutMaster) {
       parts.add(
           new Part(
               "topic %s at %s".formatted(topic, broker),
               State.UNREAD,
-              OrderedTopic.WANTED,
+              OrderedTopic.TYPE_DESCRIPTION,
               "this broker has no master now"));
     }
     if (lanes == spec.lanes()) {
       for (String group : spec.groups()) {
         for (String master : masters) {
-          parts.add(group(RocketNames.group(group), master));
+          parts.add(compareGroup(RocketNames.toBrokerGroup(group), master));
         }
       }
     }
-    return described(lanes);
+    return toProvisioning(lanes);
   }
 
-  private Provisioning described(int lanes) {
+  private Provisioning toProvisioning(int lanes) {
     return new Provisioning(spec.topic(), lanes, parts);
   }
 
-  private Part missing(String group, String master) {
-    return Part.absent(mode, what(group, master), wanted());
+  private Part missingGroupPart(String group, String master) {
+    return Part.absent(mode, describeGroupAt(group, master), wantedGroupSettings());
   }
 
-  private Part group(String group, String master) throws Exception {
-    SubscriptionGroupConfig config = new GroupPositions(admin, master).config(group);
+  private Part compareGroup(String group, String master) throws Exception {
+    SubscriptionGroupConfig config = new GroupPositions(admin, master).fetchGroupConfig(group);
     if (config == null) {
-      return missing(group, master);
+      return missingGroupPart(group, master);
     }
     String found =
         "consumeMessageOrderly %s, retryMaxTimes %d"
             .formatted(config.isConsumeMessageOrderly(), config.getRetryMaxTimes());
     return new Part(
-        what(group, master),
-        GroupSetup.isAsMade(config) ? State.PRESENT : State.DIFFERENT,
-        wanted(),
+        describeGroupAt(group, master),
+        GroupSetup.hasBowlineSettings(config) ? State.PRESENT : State.DIFFERENT,
+        wantedGroupSettings(),
         found);
   }
 
-  private static String what(String group, String master) {
+  private static String describeGroupAt(String group, String master) {
     return "group %s at %s".formatted(group, master);
   }
 
-  private static String wanted() {
-    return IN_ORDER.formatted(GroupSetup.NEVER_TO_DLQ);
+  private static String wantedGroupSettings() {
+    return ORDERED_GROUP_FORMAT.formatted(GroupSetup.UNREACHABLE_RETRY_LIMIT);
   }
 }

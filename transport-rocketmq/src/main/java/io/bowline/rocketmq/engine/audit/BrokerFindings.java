@@ -13,14 +13,14 @@ import java.util.stream.Collectors;
 
 /** Findings about the brokers of a topic. Pure. */
 public final class BrokerFindings {
-  private static final int SHORT_RETENTION_HOURS = 24;
-  private static final String IN_FILE = " in broker.conf, then restart it";
+  private static final int MIN_SAFE_RETENTION_HOURS = 24;
+  private static final String IN_BROKER_CONF_ADVICE = " in broker.conf, then restart it";
 
-  private final String where;
+  private final String findingLocation;
   private final Fact<List<BrokerFacts>> brokers;
 
   public BrokerFindings(String topic, Fact<List<BrokerFacts>> brokers) {
-    this.where = "the brokers of topic " + topic;
+    this.findingLocation = "the brokers of topic " + topic;
     this.brokers = brokers;
   }
 
@@ -29,95 +29,96 @@ public final class BrokerFindings {
     if (brokers.isEmpty() || brokers.stream().anyMatch(BrokerFindings::keepsInMemory)) {
       return Durability.UNVERIFIED;
     }
-    boolean flushed = brokers.stream().allMatch(BrokerFacts::flushes);
-    if (brokers.stream().allMatch(BrokerFacts::replicates)) {
+    boolean flushed = brokers.stream().allMatch(BrokerFacts::flushesSynchronously);
+    if (brokers.stream().allMatch(BrokerFacts::replicatesSynchronously)) {
       return flushed ? Durability.REPLICATED_SYNC : Durability.REPLICATED;
     }
     return flushed ? Durability.LOCAL_SYNC : Durability.LOCAL;
   }
 
-  public List<Finding> all() {
+  public List<Finding> checkAll() {
     return List.of(
-        replication(),
-        buffer(),
-        autoInSync(),
-        uncleanElection(),
-        flush(),
-        crc(),
-        retention(),
-        topics(),
-        groups(),
-        type());
+        checkReplication(),
+        checkTransientStorePool(),
+        checkAutoInSyncReplicas(),
+        checkUncleanElection(),
+        checkSyncFlush(),
+        checkPropertyCrc(),
+        checkRetention(),
+        checkAutoCreateTopics(),
+        checkAutoCreateGroups(),
+        checkMessageType());
   }
 
   /** The shortest retention among the brokers. */
-  static Duration kept(List<BrokerFacts> brokers) {
+  static Duration retentionOf(List<BrokerFacts> brokers) {
     return Duration.ofHours(
-        brokers.stream().mapToInt(one -> one.number("fileReservedTime")).min().orElse(0));
+        brokers.stream().mapToInt(one -> one.intSetting("fileReservedTime")).min().orElse(0));
   }
 
-  private Finding none(Check check, String good, Fault<BrokerFacts> fault) {
-    return fault.judge(check, brokers, BrokerFindings::names, good);
+  private Finding checkNoBrokerHas(Check check, String good, Fault<BrokerFacts> fault) {
+    return fault.judge(check, brokers, BrokerFindings::formatNames, good);
   }
 
-  private static String names(List<BrokerFacts> brokers) {
+  private static String formatNames(List<BrokerFacts> brokers) {
     return brokers.stream().map(BrokerFacts::name).collect(Collectors.joining(", "));
   }
 
-  private Finding replication() {
-    return none(
-        Check.critical("replication", where),
+  private Finding checkReplication() {
+    return checkNoBrokerHas(
+        Check.critical("replication", findingLocation),
         "Two brokers have a confirmed message.",
         new Fault<>(
-            one -> !one.replicates(),
+            one -> !one.replicatesSynchronously(),
             "no replica, or the broker does not wait for it",
             "There is one copy of a confirmed message: it is lost with the broker's disk.",
             "a replica, and brokerRole=SYNC_MASTER with inSyncReplicas=2; or a controller, with"
                 + " allAckInSyncStateSet=true and minInSyncReplicas=2"
-                + IN_FILE));
+                + IN_BROKER_CONF_ADVICE));
   }
 
   private static boolean keepsInMemory(BrokerFacts broker) {
-    return broker.isTrue("transientStorePoolEnable") && !broker.flushes();
+    return broker.isTrue("transientStorePoolEnable") && !broker.flushesSynchronously();
   }
 
-  private Finding buffer() {
-    return none(
-        Check.critical("transient-store-pool", where),
+  private Finding checkTransientStorePool() {
+    return checkNoBrokerHas(
+        Check.critical("transient-store-pool", findingLocation),
         "Confirmed messages survive a crash of the broker's process.",
         new Fault<>(
             BrokerFindings::keepsInMemory,
             "transientStorePoolEnable with ASYNC_FLUSH",
             "Confirmed messages are in the broker's memory, and are lost if it crashes.",
-            "transientStorePoolEnable=false" + IN_FILE));
+            "transientStorePoolEnable=false" + IN_BROKER_CONF_ADVICE));
   }
 
-  private Finding autoInSync() {
-    return none(
-        Check.critical("auto-in-sync-replicas", where),
+  private Finding checkAutoInSyncReplicas() {
+    return checkNoBrokerHas(
+        Check.critical("auto-in-sync-replicas", findingLocation),
         "A confirm means the same when replicas are down.",
         new Fault<>(
-            one -> one.isTrue("enableAutoInSyncReplicas") && one.number("minInSyncReplicas") < 2,
+            one ->
+                one.isTrue("enableAutoInSyncReplicas") && one.intSetting("minInSyncReplicas") < 2,
             "enableAutoInSyncReplicas with minInSyncReplicas below 2",
             "While replicas lag, a message is confirmed that only the master has.",
-            "minInSyncReplicas=2" + IN_FILE));
+            "minInSyncReplicas=2" + IN_BROKER_CONF_ADVICE));
   }
 
-  private Finding uncleanElection() {
-    Check check = Check.critical("unclean-election", where);
-    return brokers.judge(check, all -> uncleanElection(check, all));
+  private Finding checkUncleanElection() {
+    Check check = Check.critical("unclean-election", findingLocation);
+    return brokers.judge(check, all -> judgeUncleanElection(check, all));
   }
 
   /**
    * A controller that is known to allow unclean elections is reported rather than one whose setting
    * cannot be verified.
    */
-  private static Finding uncleanElection(Check check, List<BrokerFacts> all) {
+  private static Finding judgeUncleanElection(Check check, List<BrokerFacts> all) {
     List<BrokerFacts> unclean =
         all.stream().filter(one -> one.electsUnclean().value().orElse(false)).toList();
     if (!unclean.isEmpty()) {
       return check.fail(
-          "enableElectUncleanMaster on a controller of " + names(unclean),
+          "enableElectUncleanMaster on a controller of " + formatNames(unclean),
           "A lagging replica can become master: confirmed messages that it lacks are lost.",
           "mqadmin updateControllerConfig -k enableElectUncleanMaster -v false, on each controller,"
               + " and in its configuration file");
@@ -132,20 +133,20 @@ public final class BrokerFindings {
         "A lagging replica cannot become master.");
   }
 
-  private Finding flush() {
-    return none(
-        Check.warning("flush", where),
+  private Finding checkSyncFlush() {
+    return checkNoBrokerHas(
+        Check.warning("flush", findingLocation),
         "Confirmed messages are on disk.",
         new Fault<>(
-            one -> !one.flushes(),
+            one -> !one.flushesSynchronously(),
             "flushDiskType is not SYNC_FLUSH",
             "A power failure loses the messages of the last few hundred milliseconds.",
-            "flushDiskType=SYNC_FLUSH" + IN_FILE));
+            "flushDiskType=SYNC_FLUSH" + IN_BROKER_CONF_ADVICE));
   }
 
-  private Finding crc() {
-    return none(
-        Check.notice("property-crc", where),
+  private Finding checkPropertyCrc() {
+    return checkNoBrokerHas(
+        Check.notice("property-crc", findingLocation),
         "A message that the broker was storing when it crashed is discarded.",
         new Fault<>(
             one -> !one.isTrue("enabledAppendPropCRC") || !one.isTrue("forceVerifyPropCRC"),
@@ -157,47 +158,47 @@ public final class BrokerFindings {
                 + " forceVerifyPropCRC"));
   }
 
-  private Finding retention() {
-    return none(
-        Check.warning("retention", where),
+  private Finding checkRetention() {
+    return checkNoBrokerHas(
+        Check.warning("retention", findingLocation),
         "A group can stop for a day without losing messages.",
         new Fault<>(
-            one -> one.number("fileReservedTime") < SHORT_RETENTION_HOURS,
-            "fileReservedTime is less than " + SHORT_RETENTION_HOURS + " h",
+            one -> one.intSetting("fileReservedTime") < MIN_SAFE_RETENTION_HOURS,
+            "fileReservedTime is less than " + MIN_SAFE_RETENTION_HOURS + " h",
             "Messages that a group has not read by then are deleted.",
-            "fileReservedTime=72" + IN_FILE));
+            "fileReservedTime=72" + IN_BROKER_CONF_ADVICE));
   }
 
-  private Finding topics() {
-    return none(
-        Check.warning("auto-create-topics", where),
+  private Finding checkAutoCreateTopics() {
+    return checkNoBrokerHas(
+        Check.warning("auto-create-topics", findingLocation),
         "A send to a topic that does not exist is rejected.",
         new Fault<>(
             one -> one.isTrue("autoCreateTopicEnable"),
             "autoCreateTopicEnable",
             "A mistyped name creates a topic without consumers and without order.",
-            "autoCreateTopicEnable=false" + IN_FILE));
+            "autoCreateTopicEnable=false" + IN_BROKER_CONF_ADVICE));
   }
 
-  private Finding groups() {
-    return none(
-        Check.warning("auto-create-groups", where),
+  private Finding checkAutoCreateGroups() {
+    return checkNoBrokerHas(
+        Check.warning("auto-create-groups", findingLocation),
         "A consumer of a group that does not exist is rejected.",
         new Fault<>(
             one -> one.isTrue("autoCreateSubscriptionGroup"),
             "autoCreateSubscriptionGroup",
             "Groups created this way keep no order, and skip existing messages.",
-            "autoCreateSubscriptionGroup=false" + IN_FILE));
+            "autoCreateSubscriptionGroup=false" + IN_BROKER_CONF_ADVICE));
   }
 
-  private Finding type() {
-    return none(
-        Check.warning("message-type", where),
+  private Finding checkMessageType() {
+    return checkNoBrokerHas(
+        Check.warning("message-type", findingLocation),
         "Messages of a key are delivered in order.",
         new Fault<>(
             one -> !one.topicType().equals("FIFO"),
             "message.type is not FIFO",
             "Messages of a key can be delivered in any order.",
-            OrderedTopic.TO_FIFO));
+            OrderedTopic.CONVERSION_ADVICE));
   }
 }

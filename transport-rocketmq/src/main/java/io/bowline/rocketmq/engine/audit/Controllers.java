@@ -13,10 +13,10 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 
 /** The settings of the controllers that elect masters. Queries each of them once. */
 final class Controllers {
-  private static final String UNCLEAN = "enableElectUncleanMaster";
+  private static final String UNCLEAN_ELECTION_SETTING = "enableElectUncleanMaster";
 
   private final DefaultMQAdminExt admin;
-  private final Map<String, Fact<Boolean>> cache = new HashMap<>();
+  private final Map<String, Fact<Boolean>> settingByAddress = new HashMap<>();
 
   Controllers(DefaultMQAdminExt admin) {
     this.admin = admin;
@@ -26,19 +26,19 @@ final class Controllers {
    * Whether a lagging replica may become the master of a broker with these settings. Each
    * controller has its own setting, and the leading one decides.
    */
-  Fact<Boolean> electUnclean(Properties broker) throws Exception {
+  Fact<Boolean> allowsUncleanElection(Properties broker) throws Exception {
     if (!Boolean.parseBoolean(broker.getProperty("enableControllerMode"))) {
       return Fact.of(false);
     }
     String addresses = broker.getProperty("controllerAddr", "").trim();
     boolean byName = Boolean.parseBoolean(broker.getProperty("fetchControllerAddrByDnsLookup"));
     if (byName || addresses.isEmpty()) {
-      return unknown(
+      return unknownSetting(
           "the broker finds its controllers by DNS, or does not name them", "<each controller>");
     }
     Fact<Boolean> all = Fact.of(false);
     for (String address : Arrays.asList(addresses.split("\\s*;\\s*"))) {
-      Fact<Boolean> one = asked(address);
+      Fact<Boolean> one = getOrFetchSetting(address);
       if (one.value().orElse(false)) {
         return one;
       }
@@ -47,32 +47,38 @@ final class Controllers {
     return all;
   }
 
-  private Fact<Boolean> asked(String address) throws Exception {
-    Fact<Boolean> known = cache.get(address);
+  private Fact<Boolean> getOrFetchSetting(String address) throws Exception {
+    Fact<Boolean> known = settingByAddress.get(address);
     if (known == null) {
-      known = ask(address);
-      cache.put(address, known);
+      known = fetchSetting(address);
+      settingByAddress.put(address, known);
     }
     return known;
   }
 
-  private Fact<Boolean> ask(String address) throws Exception {
+  private Fact<Boolean> fetchSetting(String address) throws Exception {
     try {
       Properties settings = admin.getControllerConfig(List.of(address)).get(address);
-      String unclean = settings == null ? null : settings.getProperty(UNCLEAN);
+      String unclean = settings == null ? null : settings.getProperty(UNCLEAN_ELECTION_SETTING);
       return unclean == null
-          ? unknown("controller " + address + " does not report " + UNCLEAN, address)
+          ? unknownSetting(
+              "controller " + address + " does not report " + UNCLEAN_ELECTION_SETTING, address)
           : Fact.of(Boolean.parseBoolean(unclean));
     } catch (RemotingException away) {
-      return unknown("controller " + address + " cannot be reached from here", address);
+      return unknownSetting("controller " + address + " cannot be reached from here", address);
     } catch (MQClientException refused) {
       String code = "code " + refused.getResponseCode();
-      return unknown("controller " + address + " refuses to report its settings, " + code, address);
+      return unknownSetting(
+          "controller " + address + " refuses to report its settings, " + code, address);
     }
   }
 
-  private static Fact<Boolean> unknown(String why, String address) {
+  private static Fact<Boolean> unknownSetting(String why, String address) {
     return Fact.unknown(
-        why, "see that " + UNCLEAN + "=false: mqadmin getControllerConfig -a " + address);
+        why,
+        "see that "
+            + UNCLEAN_ELECTION_SETTING
+            + "=false: mqadmin getControllerConfig -a "
+            + address);
   }
 }

@@ -21,18 +21,19 @@ public final class RocketAudit {
   private RocketAudit() {}
 
   /** Findings about the brokers; UNVERIFIABLE if one refuses to report its settings. */
-  public static TopicAudit of(String topic, Supplier<List<BrokerFacts>> asking) {
-    Fact<List<BrokerFacts>> brokers = asked(asking);
+  public static TopicAudit auditTopic(String topic, Supplier<List<BrokerFacts>> brokerLookup) {
+    Fact<List<BrokerFacts>> brokers = fetchUnlessRefused(brokerLookup);
     return new TopicAudit(
         topic,
         brokers.value().map(BrokerFindings::durability).orElse(Durability.UNVERIFIED),
-        brokers.then(all -> Fact.of(BrokerFindings.kept(all))),
-        new BrokerFindings(topic, brokers).all());
+        brokers.then(all -> Fact.of(BrokerFindings.retentionOf(all))),
+        new BrokerFindings(topic, brokers).checkAll());
   }
 
-  private static Fact<List<BrokerFacts>> asked(Supplier<List<BrokerFacts>> asking) {
+  private static Fact<List<BrokerFacts>> fetchUnlessRefused(
+      Supplier<List<BrokerFacts>> brokerLookup) {
     try {
-      return Fact.of(asking.get());
+      return Fact.of(brokerLookup.get());
     } catch (TransportException e) {
       if (e.getCause() instanceof MQBrokerException refused) {
         return Fact.unknown(
@@ -43,20 +44,20 @@ public final class RocketAudit {
     }
   }
 
-  public static List<BrokerFacts> facts(
+  public static List<BrokerFacts> readBrokerFacts(
       DefaultMQAdminExt admin, String topic, Collection<BrokerData> brokers) throws Exception {
     List<BrokerFacts> facts = new ArrayList<>();
     Controllers controllers = new Controllers(admin);
     for (BrokerData broker : brokers) {
-      String master = Brokers.master(broker);
+      String master = Brokers.requireMaster(broker);
       Properties settings = admin.getBrokerConfig(master);
       facts.add(
           new BrokerFacts(
               broker.getBrokerName(),
               broker.getBrokerAddrs().size(),
               settings,
-              controllers.electUnclean(settings),
-              OrderedTopic.type(admin.examineTopicConfig(master, topic))));
+              controllers.allowsUncleanElection(settings),
+              OrderedTopic.messageTypeOf(admin.examineTopicConfig(master, topic))));
     }
     return facts;
   }

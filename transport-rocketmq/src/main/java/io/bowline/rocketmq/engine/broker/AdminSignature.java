@@ -12,7 +12,7 @@ import org.apache.rocketmq.remoting.protocol.RemotingCommand;
 public record AdminSignature(Login login) implements RPCHook {
   @Override
   public void doBeforeRequest(String address, RemotingCommand request) {
-    Credentials now = login.current();
+    Credentials now = login.currentCredentials();
     if (now != null) {
       SessionCredentials keys = new SessionCredentials(now.user(), now.password());
       now.token().ifPresent(keys::setSecurityToken);

@@ -23,21 +23,21 @@ import org.jspecify.annotations.Nullable;
 /** The brokers, as a name server reports them. */
 public final class Brokers {
   /** How long a request of the internal API waits for its answer. */
-  public static final long ANSWER_MILLIS = 5_000;
+  public static final long REQUEST_TIMEOUT_MILLIS = 5_000;
 
   private Brokers() {}
 
   /** The client's internal API, for requests that the admin does not offer. */
-  public static MQClientAPIImpl api(DefaultMQAdminExt admin) {
+  public static MQClientAPIImpl internalApi(DefaultMQAdminExt admin) {
     return admin.getDefaultMQAdminExtImpl().getMqClientInstance().getMQClientAPIImpl();
   }
 
   /** Asks a name server; empty if it answers with the code for a missing entry. */
-  static <T> Optional<T> find(int missing, Callable<T> request) throws Exception {
+  static <T> Optional<T> lookUpOptional(int notFoundCode, Callable<T> request) throws Exception {
     try {
       return Optional.ofNullable(request.call());
     } catch (MQClientException e) {
-      if (e.getResponseCode() == missing) {
+      if (e.getResponseCode() == notFoundCode) {
         return Optional.empty();
       }
       throw e;
@@ -45,8 +45,9 @@ public final class Brokers {
   }
 
   /** The brokers that hold a topic; none if there is no such topic. */
-  public static Collection<BrokerData> of(DefaultMQAdminExt admin, String topic) throws Exception {
-    return find(
+  public static Collection<BrokerData> ofTopic(DefaultMQAdminExt admin, String topic)
+      throws Exception {
+    return lookUpOptional(
             ResponseCode.TOPIC_NOT_EXIST, () -> admin.examineTopicRouteInfo(topic).getBrokerDatas())
         .orElse(List.of());
   }
@@ -56,14 +57,14 @@ public final class Brokers {
    *
    * @param name the cluster's name; not needed if there is only one
    */
-  public static Set<String> masters(DefaultMQAdminExt admin, Optional<String> name)
+  public static Set<String> mastersOfCluster(DefaultMQAdminExt admin, Optional<String> name)
       throws Exception {
     ClusterInfo info = admin.examineBrokerClusterInfo();
     Map<String, Set<String>> clusters = info.getClusterAddrTable();
-    String cluster = name.orElseGet(() -> onlyOne(clusters.keySet()));
+    String cluster = name.orElseGet(() -> requireSingleCluster(clusters.keySet()));
     Set<String> masters = new LinkedHashSet<>();
     for (String broker : clusters.getOrDefault(cluster, Set.of())) {
-      masters.add(master(info.getBrokerAddrTable().get(broker)));
+      masters.add(requireMaster(info.getBrokerAddrTable().get(broker)));
     }
     if (masters.isEmpty()) {
       throw new TransportException(
@@ -78,7 +79,7 @@ public final class Brokers {
    *
    * @throws TransportException UNKNOWN if none has a master
    */
-  public static Set<String> mastersLeft(Collection<BrokerData> brokers) {
+  public static Set<String> availableMasters(Collection<BrokerData> brokers) {
     Set<String> masters = new LinkedHashSet<>();
     for (BrokerData broker : brokers) {
       String master = broker.getBrokerAddrs().get(MixAll.MASTER_ID);
@@ -86,11 +87,11 @@ public final class Brokers {
         masters.add(master);
       }
     }
-    return masters.isEmpty() ? masters(brokers) : masters;
+    return masters.isEmpty() ? requireMasters(brokers) : masters;
   }
 
   /** The names of the brokers without a master at present. */
-  public static List<String> headless(Collection<BrokerData> brokers) {
+  public static List<String> namesWithoutMaster(Collection<BrokerData> brokers) {
     return brokers.stream()
         .filter(broker -> !broker.getBrokerAddrs().containsKey(MixAll.MASTER_ID))
         .map(BrokerData::getBrokerName)
@@ -99,24 +100,24 @@ public final class Brokers {
   }
 
   /** The masters of all brokers in the clusters of these brokers, if they have one. */
-  public static Set<String> mastersBeside(DefaultMQAdminExt admin, Collection<BrokerData> brokers)
-      throws Exception {
+  public static Set<String> mastersOfSameClusters(
+      DefaultMQAdminExt admin, Collection<BrokerData> brokers) throws Exception {
     Set<String> clusters = new LinkedHashSet<>();
     brokers.forEach(broker -> clusters.add(broker.getCluster()));
     ClusterInfo info = admin.examineBrokerClusterInfo();
-    return mastersLeft(
+    return availableMasters(
         info.getBrokerAddrTable().values().stream()
             .filter(broker -> clusters.contains(broker.getCluster()))
             .toList());
   }
 
-  public static Set<String> masters(Collection<BrokerData> brokers) {
+  public static Set<String> requireMasters(Collection<BrokerData> brokers) {
     Set<String> masters = new LinkedHashSet<>();
-    brokers.forEach(broker -> masters.add(master(broker)));
+    brokers.forEach(broker -> masters.add(requireMaster(broker)));
     return masters;
   }
 
-  private static String onlyOne(Set<String> clusters) {
+  private static String requireSingleCluster(Set<String> clusters) {
     if (clusters.size() != 1) {
       throw new TransportException(
           clusters.isEmpty() ? Verdict.UNKNOWN : Verdict.REFUSED,
@@ -127,7 +128,7 @@ public final class Brokers {
     return clusters.iterator().next();
   }
 
-  public static String master(@Nullable BrokerData broker) {
+  public static String requireMaster(@Nullable BrokerData broker) {
     String address = broker == null ? null : broker.getBrokerAddrs().get(MixAll.MASTER_ID);
     if (address == null) {
       throw new TransportException(

@@ -17,17 +17,17 @@ import org.jspecify.annotations.Nullable;
 public final class GroupPositions {
 
   private final DefaultMQAdminExt admin;
-  private final String broker;
+  private final String brokerAddress;
 
-  public GroupPositions(DefaultMQAdminExt admin, String broker) {
+  public GroupPositions(DefaultMQAdminExt admin, String brokerAddress) {
     this.admin = admin;
-    this.broker = broker;
+    this.brokerAddress = brokerAddress;
   }
 
   /** The settings of a group; null if it does not exist. */
-  public @Nullable SubscriptionGroupConfig config(String group) throws Exception {
+  public @Nullable SubscriptionGroupConfig fetchGroupConfig(String group) throws Exception {
     try {
-      return admin.examineSubscriptionGroupConfig(broker, group);
+      return admin.examineSubscriptionGroupConfig(brokerAddress, group);
     } catch (MQBrokerException e) {
       if (e.getResponseCode() == ResponseCode.SUBSCRIPTION_GROUP_NOT_EXIST) {
         return null;
@@ -37,7 +37,7 @@ public final class GroupPositions {
   }
 
   /** The offset of the next message of a queue; empty if the group has never started there. */
-  public OptionalLong of(String group, MessageQueue queue) throws Exception {
+  public OptionalLong fetchPosition(String group, MessageQueue queue) throws Exception {
     QueryConsumerOffsetRequestHeader question = new QueryConsumerOffsetRequestHeader();
     question.setTopic(queue.getTopic());
     question.setConsumerGroup(group);
@@ -45,7 +45,8 @@ public final class GroupPositions {
     question.setSetZeroIfNotFound(false);
     try {
       return OptionalLong.of(
-          Brokers.api(admin).queryConsumerOffset(broker, question, Brokers.ANSWER_MILLIS));
+          Brokers.internalApi(admin)
+              .queryConsumerOffset(brokerAddress, question, Brokers.REQUEST_TIMEOUT_MILLIS));
     } catch (OffsetNotFoundException e) {
       return OptionalLong.empty();
     }
@@ -56,11 +57,12 @@ public final class GroupPositions {
    * start it near the end of such a queue, and so skip existing messages.
    */
   public void ensureStart(String topic, String group) throws Exception {
-    Map<MessageQueue, TopicOffset> queues = admin.examineTopicStats(broker, topic).getOffsetTable();
+    Map<MessageQueue, TopicOffset> queues =
+        admin.examineTopicStats(brokerAddress, topic).getOffsetTable();
     for (Map.Entry<MessageQueue, TopicOffset> queue : queues.entrySet()) {
-      if (of(group, queue.getKey()).isEmpty()) {
+      if (fetchPosition(group, queue.getKey()).isEmpty()) {
         long first = Math.max(0, queue.getValue().getMinOffset());
-        admin.updateConsumeOffset(broker, group, queue.getKey(), first);
+        admin.updateConsumeOffset(brokerAddress, group, queue.getKey(), first);
       }
     }
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.broker;
 
-import static io.bowline.rocketmq.engine.broker.Brokers.ANSWER_MILLIS;
-import static io.bowline.rocketmq.engine.broker.Brokers.api;
+import static io.bowline.rocketmq.engine.broker.Brokers.REQUEST_TIMEOUT_MILLIS;
+import static io.bowline.rocketmq.engine.broker.Brokers.internalApi;
 
 import io.bowline.rocketmq.engine.message.MessagePosition;
 import java.nio.ByteBuffer;
@@ -45,15 +45,15 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
    * A peek asks for more messages than a broker gives of one queue, 32 by default, so that a
    * backlog in the topic itself leaves room for the retries.
    */
-  private static final int PEEKED = 1_024;
+  private static final int PEEK_BATCH_SIZE = 1_024;
 
   /**
    * Messages from an offset on, whose bodies may be compressed.
    *
-   * @param first the offset of the oldest message of the queue
-   * @param end the offset after its newest
+   * @param firstOffset the offset of the oldest message of the queue
+   * @param endOffset the offset after its newest
    */
-  public record Page(List<MessageExt> messages, long first, long end) {
+  public record Page(List<MessageExt> messages, long firstOffset, long endOffset) {
     /** A page without messages, and with nothing before or after this offset. */
     public static Page emptyAt(long offset) {
       return new Page(List.of(), offset, offset);
@@ -61,13 +61,15 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
   }
 
   /** The queues of a topic at the brokers that have a master; none if there is no such topic. */
-  public static List<GroupQueue> of(DefaultMQAdminExt admin, String topic, String group)
+  public static List<GroupQueue> findAll(DefaultMQAdminExt admin, String topic, String group)
       throws Exception {
     // Unlike the admin's method, this one logs no warning for a missing topic.
     TopicRouteData route =
-        Brokers.find(
+        Brokers.lookUpOptional(
                 ResponseCode.TOPIC_NOT_EXIST,
-                () -> api(admin).getTopicRouteInfoFromNameServer(topic, ANSWER_MILLIS, false))
+                () ->
+                    internalApi(admin)
+                        .getTopicRouteInfoFromNameServer(topic, REQUEST_TIMEOUT_MILLIS, false))
             .orElse(null);
     if (route == null) {
       return List.of();
@@ -89,18 +91,18 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
   }
 
   /** The offset of the group's next message; empty if the group has never started here. */
-  public OptionalLong position() throws Exception {
-    return new GroupPositions(admin, master).of(group, queue);
+  public OptionalLong fetchPosition() throws Exception {
+    return new GroupPositions(admin, master).fetchPosition(group, queue);
   }
 
   /** Reads without waiting for messages, and without changing the group's position. */
-  public Page read(long offset, int most) throws Exception {
+  public Page read(long offset, int maxMessages) throws Exception {
     PullMessageRequestHeader request = new PullMessageRequestHeader();
     request.setConsumerGroup(group);
     request.setTopic(queue.getTopic());
     request.setQueueId(queue.getQueueId());
     request.setQueueOffset(offset);
-    request.setMaxMsgNums(most);
+    request.setMaxMsgNums(maxMessages);
     request.setMaxMsgBytes(Integer.MAX_VALUE); // the broker's own limit applies
     request.setSysFlag(PullSysFlag.buildSysFlag(false, false, true, false));
     request.setCommitOffset(0L);
@@ -110,9 +112,10 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
     request.setExpressionType(ExpressionType.TAG);
     PullResultExt answer =
         (PullResultExt)
-            api(admin).pullMessage(master, request, ANSWER_MILLIS, CommunicationMode.SYNC, null);
+            internalApi(admin)
+                .pullMessage(master, request, REQUEST_TIMEOUT_MILLIS, CommunicationMode.SYNC, null);
     return new Page(
-        decode(answer.getMessageBinary()), answer.getMinOffset(), answer.getMaxOffset());
+        decodeMessages(answer.getMessageBinary()), answer.getMinOffset(), answer.getMaxOffset());
   }
 
   /**
@@ -126,25 +129,28 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
    *     without messages begins at the position, and ends later only if the broker has counted
    *     messages and found none at all
    */
-  public Page peek(String topic, long position, int most) throws Exception {
+  public Page peek(String topic, long position, int maxMessages) throws Exception {
     PeekMessageRequestHeader request = new PeekMessageRequestHeader();
     request.setConsumerGroup(group);
     request.setTopic(topic);
     request.setQueueId(0);
-    request.setMaxMsgNums(PEEKED);
+    request.setMaxMsgNums(PEEK_BATCH_SIZE);
     RemotingCommand answer =
-        api(admin)
+        internalApi(admin)
             .getRemotingClient()
             .invokeSync(
                 master,
                 RemotingCommand.createRequestCommand(RequestCode.PEEK_MESSAGE, request),
-                ANSWER_MILLIS);
+                REQUEST_TIMEOUT_MILLIS);
     if (answer.getCode() != ResponseCode.SUCCESS
         && answer.getCode() != ResponseCode.PULL_NOT_FOUND) {
       throw new MQBrokerException(answer.getCode(), answer.getRemark(), master);
     }
     List<MessageExt> messages =
-        decode(answer.getBody()).stream().filter(this::holds).limit(most).toList();
+        decodeMessages(answer.getBody()).stream()
+            .filter(this::isFromThisQueue)
+            .limit(maxMessages)
+            .toList();
     long left = answer.decodeCommandCustomHeader(PopMessageResponseHeader.class).getRestNum();
     if (messages.isEmpty()) {
       long unreadable = answer.getCode() == ResponseCode.PULL_NOT_FOUND ? Math.max(0, left) : 0;
@@ -154,34 +160,34 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
     return new Page(messages, first, first + Math.max(left, messages.size()));
   }
 
-  private boolean holds(MessageExt message) {
+  private boolean isFromThisQueue(MessageExt message) {
     return message.getTopic().equals(queue.getTopic())
         && message.getQueueId() == queue.getQueueId();
   }
 
-  private static List<MessageExt> decode(byte @Nullable [] bytes) {
+  private static List<MessageExt> decodeMessages(byte @Nullable [] bytes) {
     return bytes == null
         ? List.of()
         : MessageDecoder.decodesBatch(ByteBuffer.wrap(bytes), true, false, true);
   }
 
   /** Sets the group's position. */
-  public void commit(long next) throws Exception {
+  public void commit(long nextOffset) throws Exception {
     UpdateConsumerOffsetRequestHeader request = new UpdateConsumerOffsetRequestHeader();
     request.setConsumerGroup(group);
     request.setTopic(queue.getTopic());
     request.setQueueId(queue.getQueueId());
-    request.setCommitOffset(next);
-    api(admin).updateConsumerOffset(master, request, ANSWER_MILLIS);
+    request.setCommitOffset(nextOffset);
+    internalApi(admin).updateConsumerOffset(master, request, REQUEST_TIMEOUT_MILLIS);
   }
 
   /** Takes or renews the group's lock, for 60 s by default; false if another member has it. */
-  public boolean lock(String member) throws Exception {
+  public boolean tryLock(String member) throws Exception {
     LockBatchRequestBody request = new LockBatchRequestBody();
     request.setConsumerGroup(group);
     request.setClientId(member);
     request.getMqSet().add(queue);
-    return api(admin).lockBatchMQ(master, request, ANSWER_MILLIS).contains(queue);
+    return internalApi(admin).lockBatchMQ(master, request, REQUEST_TIMEOUT_MILLIS).contains(queue);
   }
 
   public void unlock(String member) throws Exception {
@@ -189,7 +195,7 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
     request.setConsumerGroup(group);
     request.setClientId(member);
     request.getMqSet().add(queue);
-    api(admin).unlockBatchMQ(master, request, ANSWER_MILLIS, false);
+    internalApi(admin).unlockBatchMQ(master, request, REQUEST_TIMEOUT_MILLIS, false);
   }
 
   /** Topic, broker and queue, as in a {@link MessagePosition}. */

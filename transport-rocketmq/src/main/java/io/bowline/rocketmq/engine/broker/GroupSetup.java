@@ -24,13 +24,13 @@ public final class GroupSetup {
    * A {@code retryMaxTimes} that is never reached: Bowline decides when to stop retrying, and
    * writes a confirmed dead letter.
    */
-  public static final int NEVER_TO_DLQ = 1_000_000;
+  public static final int UNREACHABLE_RETRY_LIMIT = 1_000_000;
 
   /**
    * Warns that a group's waiting retries are no longer delivered once it is ordered: see {@link
    * RetryTopics}.
    */
-  public static final String BEFORE_ORDER =
+  public static final String WAITING_RETRIES_WARNING =
       "The broker then no longer delivers the group's waiting retries, and only consumers of this"
           + " version of Bowline with namesrv fetch them: keep one running for each topic of the"
           + " group";
@@ -49,10 +49,11 @@ public final class GroupSetup {
    *
    * @return by broker, the settings that differ from Bowline's
    */
-  public Map<String, SubscriptionGroupConfig> ensure(Collection<String> masters) throws Exception {
+  public Map<String, SubscriptionGroupConfig> ensureGroup(Collection<String> masters)
+      throws Exception {
     Map<String, @Nullable SubscriptionGroupConfig> found = new LinkedHashMap<>();
     for (String master : masters) {
-      found.put(master, new GroupPositions(admin, master).config(group));
+      found.put(master, new GroupPositions(admin, master).fetchGroupConfig(group));
     }
     List<SubscriptionGroupConfig> existing =
         found.values().stream().filter(Objects::nonNull).toList();
@@ -66,10 +67,10 @@ public final class GroupSetup {
         admin.createAndUpdateSubscriptionGroupConfig(each.getKey(), existing.get(0));
         differing.put(each.getKey(), existing.get(0));
       } else if (config == null) {
-        create(each.getKey(), inOrder);
+        createOrderedGroup(each.getKey(), inOrder);
       } else if (inOrder && !config.isConsumeMessageOrderly()) {
-        correct(each.getKey(), config);
-      } else if (!isAsMade(config)) {
+        correctToOrdered(each.getKey(), config);
+      } else if (!hasBowlineSettings(config)) {
         differing.put(each.getKey(), config);
       }
     }
@@ -77,15 +78,15 @@ public final class GroupSetup {
   }
 
   /** Whether a group's delivery is ordered, and never drops messages. */
-  public static boolean isAsMade(SubscriptionGroupConfig config) {
-    return config.isConsumeMessageOrderly() && config.getRetryMaxTimes() >= NEVER_TO_DLQ;
+  public static boolean hasBowlineSettings(SubscriptionGroupConfig config) {
+    return config.isConsumeMessageOrderly() && config.getRetryMaxTimes() >= UNREACHABLE_RETRY_LIMIT;
   }
 
-  private void create(String broker, boolean elsewhere) throws Exception {
+  private void createOrderedGroup(String broker, boolean existsElsewhere) throws Exception {
     SubscriptionGroupConfig config = new SubscriptionGroupConfig();
     config.setGroupName(group);
-    store(broker, config);
-    if (!elsewhere) {
+    storeAsOrdered(broker, config);
+    if (!existsElsewhere) {
       log.info(
           "Group {} is new at {}, and by default starts with the oldest message. If it should not"
               + " be new, check its name",
@@ -94,20 +95,20 @@ public final class GroupSetup {
     }
   }
 
-  private void correct(String broker, SubscriptionGroupConfig config) throws Exception {
-    store(broker, config);
+  private void correctToOrdered(String broker, SubscriptionGroupConfig config) throws Exception {
+    storeAsOrdered(broker, config);
     log.warn(
         "Group {} is ordered, but was not on broker {}, which had created it automatically"
             + " (autoCreateSubscriptionGroup): corrected. Until now messages of a key may have been"
             + " processed out of order. {}",
         group,
         broker,
-        BEFORE_ORDER);
+        WAITING_RETRIES_WARNING);
   }
 
-  private void store(String broker, SubscriptionGroupConfig config) throws Exception {
+  private void storeAsOrdered(String broker, SubscriptionGroupConfig config) throws Exception {
     config.setConsumeMessageOrderly(true);
-    config.setRetryMaxTimes(NEVER_TO_DLQ);
+    config.setRetryMaxTimes(UNREACHABLE_RETRY_LIMIT);
     admin.createAndUpdateSubscriptionGroupConfig(broker, config);
   }
 }

@@ -20,43 +20,46 @@ public final class LaneRecord {
   static final String NAMESPACE = "BOWLINE_LANES";
 
   /** The bits of a topic's system flags that RocketMQ itself uses. */
-  private static final int THEIRS = 0xFF;
+  private static final int ROCKETMQ_FLAGS_MASK = 0xFF;
 
-  private static final int SHIFT = 8;
-  private static final int NUMBER = 0xFFFF;
-  private static final int MARK = 0x42 << 24;
-  private static final int MARK_BITS = 0xFF << 24;
+  private static final int LANE_COUNT_SHIFT = 8;
+  private static final int LANE_COUNT_MASK = 0xFFFF;
+  private static final int BOWLINE_MARKER = 0x42 << 24;
+  private static final int MARKER_MASK = 0xFF << 24;
 
   private LaneRecord() {}
 
   /** Adds the number of lanes to a topic's system flags. */
-  static int flags(int before, int lanes) {
-    return (before & THEIRS) | (lanes << SHIFT) | MARK;
+  static int encodeInFlags(int before, int lanes) {
+    return (before & ROCKETMQ_FLAGS_MASK) | (lanes << LANE_COUNT_SHIFT) | BOWLINE_MARKER;
   }
 
   /** The number of lanes in a topic's system flags; empty if there is none. */
-  public static OptionalInt in(int flags) {
-    return (flags & MARK_BITS) == MARK
-        ? OptionalInt.of((flags >> SHIFT) & NUMBER)
+  public static OptionalInt decodeFromFlags(int flags) {
+    return (flags & MARKER_MASK) == BOWLINE_MARKER
+        ? OptionalInt.of((flags >> LANE_COUNT_SHIFT) & LANE_COUNT_MASK)
         : OptionalInt.empty();
   }
 
   /** The number of lanes of a topic; empty if there is no record, or no such topic. */
   public static OptionalInt read(DefaultMQAdminExt admin, String topic) throws Exception {
-    OptionalInt kept = withTopic(admin, topic);
-    return kept.isPresent() ? kept : atNameServer(admin, topic);
+    OptionalInt kept = readFromTopicFlags(admin, topic);
+    return kept.isPresent() ? kept : readFromNameServer(admin, topic);
   }
 
-  private static OptionalInt withTopic(DefaultMQAdminExt admin, String topic) throws Exception {
-    return Brokers.find(ResponseCode.TOPIC_NOT_EXIST, () -> admin.examineTopicRouteInfo(topic))
+  private static OptionalInt readFromTopicFlags(DefaultMQAdminExt admin, String topic)
+      throws Exception {
+    return Brokers.lookUpOptional(
+            ResponseCode.TOPIC_NOT_EXIST, () -> admin.examineTopicRouteInfo(topic))
         .stream()
         .flatMap(route -> route.getQueueDatas().stream())
         .sorted(Comparator.comparing(QueueData::getBrokerName))
-        .flatMapToInt(queues -> in(queues.getTopicSysFlag()).stream())
+        .flatMapToInt(queues -> decodeFromFlags(queues.getTopicSysFlag()).stream())
         .findFirst();
   }
 
-  private static OptionalInt atNameServer(DefaultMQAdminExt admin, String topic) throws Exception {
+  private static OptionalInt readFromNameServer(DefaultMQAdminExt admin, String topic)
+      throws Exception {
     String number = NameServerRecords.read(admin, NAMESPACE, topic);
     return number.matches("\\d{1,4}")
         ? OptionalInt.of(Integer.parseInt(number))
@@ -64,16 +67,16 @@ public final class LaneRecord {
   }
 
   /** The topics with a record, on these brokers or a name server. */
-  public static Set<String> topics(DefaultMQAdminExt admin, Collection<String> brokers)
+  public static Set<String> recordedTopics(DefaultMQAdminExt admin, Collection<String> brokers)
       throws Exception {
-    Set<String> topics = new HashSet<>(atNameServer(admin));
+    Set<String> topics = new HashSet<>(topicsAtNameServer(admin));
     for (String broker : brokers) {
       admin
-          .getAllTopicConfig(broker, Brokers.ANSWER_MILLIS)
+          .getAllTopicConfig(broker, Brokers.REQUEST_TIMEOUT_MILLIS)
           .getTopicConfigTable()
           .forEach(
               (topic, config) -> {
-                if (in(config.getTopicSysFlag()).isPresent()) {
+                if (decodeFromFlags(config.getTopicSysFlag()).isPresent()) {
                   topics.add(topic);
                 }
               });
@@ -81,14 +84,16 @@ public final class LaneRecord {
     return topics;
   }
 
-  private static Set<String> atNameServer(DefaultMQAdminExt admin) throws Exception {
-    return Brokers.find(ResponseCode.QUERY_NOT_FOUND, () -> admin.getKVListByNamespace(NAMESPACE))
+  private static Set<String> topicsAtNameServer(DefaultMQAdminExt admin) throws Exception {
+    return Brokers.lookUpOptional(
+            ResponseCode.QUERY_NOT_FOUND, () -> admin.getKVListByNamespace(NAMESPACE))
         .map(found -> found.getTable().keySet())
         .orElse(Set.of());
   }
 
   /** Writes the name servers' copy of a topic's number of lanes. */
-  public static void write(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
+  public static void writeToNameServers(DefaultMQAdminExt admin, String topic, int lanes)
+      throws Exception {
     NameServerRecords.write(admin, NAMESPACE, topic, Integer.toString(lanes));
   }
 }

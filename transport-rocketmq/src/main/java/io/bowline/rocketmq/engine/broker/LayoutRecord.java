@@ -32,28 +32,28 @@ public final class LayoutRecord {
   public static void write(DefaultMQAdminExt admin, String topic, QueueLayout layout)
       throws Exception {
     NameServerRecords.write(
-        admin, NAMESPACE, topic, layout.queues().isEmpty() ? "none" : layout.toString());
+        admin, NAMESPACE, topic, layout.queuesByMaster().isEmpty() ? "none" : layout.toString());
   }
 
   /** The writable queues of the masters that are registered now; empty for an unknown topic. */
-  public static Optional<QueueLayout> registered(DefaultMQAdminExt admin, String topic)
+  public static Optional<QueueLayout> fetchRegistered(DefaultMQAdminExt admin, String topic)
       throws Exception {
-    return Brokers.find(
+    return Brokers.lookUpOptional(
             ResponseCode.TOPIC_NOT_EXIST,
             () ->
-                Brokers.api(admin)
-                    .getTopicRouteInfoFromNameServer(topic, Brokers.ANSWER_MILLIS, false))
-        .map(LayoutRecord::writable);
+                Brokers.internalApi(admin)
+                    .getTopicRouteInfoFromNameServer(topic, Brokers.REQUEST_TIMEOUT_MILLIS, false))
+        .map(LayoutRecord::toWritableLayout);
   }
 
-  private static QueueLayout writable(TopicRouteData route) {
+  private static QueueLayout toWritableLayout(TopicRouteData route) {
     Map<String, Integer> queues = new HashMap<>();
     for (QueueData each : route.getQueueDatas()) {
       if (PermName.isWriteable(each.getPerm()) && each.getWriteQueueNums() > 0) {
         queues.put(each.getBrokerName(), each.getWriteQueueNums());
       }
     }
-    Brokers.headless(route.getBrokerDatas()).forEach(queues::remove);
+    Brokers.namesWithoutMaster(route.getBrokerDatas()).forEach(queues::remove);
     return new QueueLayout(queues, false);
   }
 
@@ -62,10 +62,11 @@ public final class LayoutRecord {
    *
    * @throws TransportException UNKNOWN if a recorded one is missing
    */
-  public static Collection<BrokerData> complete(
+  public static Collection<BrokerData> requireAllRecordedBrokers(
       DefaultMQAdminExt admin, String topic, Collection<BrokerData> brokers) throws Exception {
     List<String> absent =
-        read(admin, topic).without(brokers.stream().map(BrokerData::getBrokerName).toList());
+        read(admin, topic)
+            .mastersMissingFrom(brokers.stream().map(BrokerData::getBrokerName).toList());
     if (!absent.isEmpty()) {
       throw new TransportException(
           Verdict.UNKNOWN,

@@ -22,22 +22,24 @@ final class NameServerRecords {
 
   /** The value at one name server; empty text if it has none. */
   static String read(DefaultMQAdminExt admin, String namespace, String topic) throws Exception {
-    return Brokers.find(
+    return Brokers.lookUpOptional(
             ResponseCode.QUERY_NOT_FOUND,
-            () -> Brokers.api(admin).getKVConfigValue(namespace, topic, Brokers.ANSWER_MILLIS))
+            () ->
+                Brokers.internalApi(admin)
+                    .getKVConfigValue(namespace, topic, Brokers.REQUEST_TIMEOUT_MILLIS))
         .orElse("");
   }
 
   /** Writes the record to each name server that answers; at least one must. */
   static void write(DefaultMQAdminExt admin, String namespace, String topic, String value)
       throws Exception {
-    MQClientAPIImpl api = Brokers.api(admin);
+    MQClientAPIImpl api = Brokers.internalApi(admin);
     List<String> servers = api.getNameServerAddressList();
     TransportException last = null;
     int written = 0;
     for (String server : servers) {
       try {
-        write(api, server, namespace, topic, value);
+        writeToServer(api, server, namespace, topic, value);
         written++;
       } catch (RemotingException | TransportException e) {
         last =
@@ -57,7 +59,7 @@ final class NameServerRecords {
     }
   }
 
-  private static void write(
+  private static void writeToServer(
       MQClientAPIImpl api, String server, String namespace, String topic, String value)
       throws RemotingException, InterruptedException {
     PutKVConfigRequestHeader header = new PutKVConfigRequestHeader();
@@ -69,7 +71,7 @@ final class NameServerRecords {
             .invokeSync(
                 server,
                 RemotingCommand.createRequestCommand(RequestCode.PUT_KV_CONFIG, header),
-                Brokers.ANSWER_MILLIS);
+                Brokers.REQUEST_TIMEOUT_MILLIS);
     if (answer.getCode() != ResponseCode.SUCCESS) {
       throw new TransportException(
           Verdict.REFUSED, "answer " + answer.getCode() + " " + answer.getRemark());

@@ -23,7 +23,7 @@ public final class NormalTopics {
   public static final String TYPE = "NORMAL";
 
   /** What the type NORMAL means for messages of Bowline. */
-  public static final String CONSEQUENCE =
+  public static final String NO_ORDER_EXPLANATION =
       "the broker spreads the messages that Bowline sends to it over all queues, so they have no"
           + " order per key and no gap detection by numbers";
 
@@ -37,7 +37,7 @@ public final class NormalTopics {
   }
 
   /** The message as its topic accepts it. */
-  public Message fitted(Message message) {
+  public Message adaptToTopicType(Message message) {
     if (!topics.contains(message.getTopic())) {
       return message;
     }
@@ -46,15 +46,15 @@ public final class NormalTopics {
             .newMessageBuilder()
             .setTopic(message.getTopic())
             .setKeys(message.getKeys().toArray(String[]::new))
-            .setBody(RocketMessages.bytes(message.getBody()));
+            .setBody(RocketMessages.toByteArray(message.getBody()));
     message.getTag().ifPresent(builder::setTag);
     message.getProperties().forEach(builder::addProperty);
     return builder.build();
   }
 
   /** Records the type that a refusal names; false for any other failure. */
-  public boolean learn(String topic, Throwable failure) {
-    Matcher wanted = RocketVerdicts.wantedType(failure);
+  public boolean recordTypeFromRefusal(String topic, Throwable failure) {
+    Matcher wanted = RocketVerdicts.matchExpectedType(failure);
     if (!wanted.find()) {
       return false;
     }
@@ -70,8 +70,8 @@ public final class NormalTopics {
           "Topic {} has message.type {}, and is used as it is: {}. For both, {}",
           topic,
           TYPE,
-          CONSEQUENCE,
-          OrderedTopic.TO_FIFO);
+          NO_ORDER_EXPLANATION,
+          OrderedTopic.CONVERSION_ADVICE);
     }
     return true;
   }

@@ -12,22 +12,22 @@ public final class OrderedTopic {
   public static final String TYPE = "FIFO";
 
   /** Describes the wanted type of topic, for reports. */
-  public static final String WANTED = "message.type " + TYPE;
+  public static final String TYPE_DESCRIPTION = "message.type " + TYPE;
 
   /** How to convert an existing topic to the type FIFO. */
-  public static final String TO_FIFO =
+  public static final String CONVERSION_ADVICE =
       "stop its users and run mqadmin updateTopic -r QUEUES -w QUEUES -a +message.type=FIFO, with"
           + " the topic's present number of queues: without -r and -w it gets 8";
 
   private OrderedTopic() {}
 
   /** The configuration of a new topic. */
-  public static TopicConfig of(String topic, int queues, int lanes) {
+  public static TopicConfig newConfig(String topic, int queues, int lanes) {
     TopicConfig config = new TopicConfig(topic);
     config.setReadQueueNums(queues);
     config.setWriteQueueNums(queues);
     config.setOrder(true);
-    config.setTopicSysFlag(LaneRecord.flags(0, lanes));
+    config.setTopicSysFlag(LaneRecord.encodeInFlags(0, lanes));
     config.setAttributes(new HashMap<>(Map.of("+message.type", TYPE)));
     return config;
   }
@@ -37,7 +37,7 @@ public final class OrderedTopic {
    */
   public static TopicConfig withLanes(TopicConfig found, int lanes) {
     TopicConfig config = new TopicConfig(found);
-    config.setTopicSysFlag(LaneRecord.flags(found.getTopicSysFlag(), lanes));
+    config.setTopicSysFlag(LaneRecord.encodeInFlags(found.getTopicSysFlag(), lanes));
     config.setAttributes(new HashMap<>()); // attributes are sent as changes
     return config;
   }
@@ -47,17 +47,17 @@ public final class OrderedTopic {
    *
    * @throws TransportException REFUSED if it has another type
    */
-  public static void require(TopicConfig config) {
-    String type = type(config);
+  public static void requireFifo(TopicConfig config) {
+    String type = messageTypeOf(config);
     if (!type.equals(TYPE)) {
       throw new TransportException(
           Verdict.REFUSED,
           "Topic %s exists with message.type %s, but lanes need FIFO: use it without ensure and without order, or %s"
-              .formatted(config.getTopicName(), type, TO_FIFO));
+              .formatted(config.getTopicName(), type, CONVERSION_ADVICE));
     }
   }
 
-  public static String type(TopicConfig config) {
+  public static String messageTypeOf(TopicConfig config) {
     return config.getTopicMessageType().name();
   }
 }

@@ -23,11 +23,11 @@ public final class QueueLosses {
   public static Loss of(
       SubscribedTopic topic, Cause cause, String queue, long offset, long messages, String detail) {
     int lane = new MessagePosition(queue, offset, "").queueNumber() % topic.lanes();
-    return new Loss(lane, cause, incident(queue, offset), messages, detail);
+    return new Loss(lane, cause, computeIncidentId(queue, offset), messages, detail);
   }
 
   /** The broker deleted the messages from the group's position to the oldest that is left. */
-  public static Loss retention(SubscribedTopic topic, String queue, long position, long oldest) {
+  public static Loss byRetention(SubscribedTopic topic, String queue, long position, long oldest) {
     return of(
         topic,
         Cause.RETENTION,
@@ -41,7 +41,7 @@ public final class QueueLosses {
   }
 
   /** A number that is equal for each member, and different for the same offset in another queue. */
-  public static long incident(String queue, long offset) {
+  public static long computeIncidentId(String queue, long offset) {
     return (((long) queue.hashCode() << OFFSET_BITS) + offset) & Long.MAX_VALUE;
   }
 }

@@ -22,7 +22,7 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 public record RetryTopics(DefaultMQAdminExt admin, String topic, String group) {
 
   public List<GroupQueue> classicQueues() throws Exception {
-    return GroupQueue.of(admin, MixAll.getRetryTopic(group), group);
+    return GroupQueue.findAll(admin, MixAll.getRetryTopic(group), group);
   }
 
   /**
@@ -37,10 +37,10 @@ public record RetryTopics(DefaultMQAdminExt admin, String topic, String group) {
       return List.of();
     }
     List<GroupQueue> found = new ArrayList<>();
-    for (String name : popNames()) {
+    for (String name : popRetryTopicNames()) {
       for (int number = 0; ; number++) {
         MessageQueue queue = new MessageQueue(name, broker.getBrokerName(), number);
-        if (new GroupPositions(admin, master).of(group, queue).isEmpty()) {
+        if (new GroupPositions(admin, master).fetchPosition(group, queue).isEmpty()) {
           break;
         }
         found.add(new GroupQueue(admin, master, queue, group));
@@ -49,24 +49,24 @@ public record RetryTopics(DefaultMQAdminExt admin, String topic, String group) {
     return found;
   }
 
-  public boolean isPop(GroupQueue queue) {
-    return popNames().contains(queue.queue().getTopic());
+  public boolean isPopRetryQueue(GroupQueue queue) {
+    return popRetryTopicNames().contains(queue.queue().getTopic());
   }
 
-  private List<String> popNames() {
+  private List<String> popRetryTopicNames() {
     return List.of(
         KeyBuilder.buildPopRetryTopicV1(topic, group),
         KeyBuilder.buildPopRetryTopicV2(topic, group));
   }
 
   /** Whether a retry or a dead letter of the group is of this topic, or does not name its topic. */
-  public boolean includes(MessageExt message) {
-    String origin = origin(message);
-    return origin.equals(topic) || popNames().contains(origin);
+  public boolean isFromThisTopic(MessageExt message) {
+    String origin = originTopic(message);
+    return origin.equals(topic) || popRetryTopicNames().contains(origin);
   }
 
   /** The topic from which the group received a retry or a dead letter. */
-  public String origin(MessageExt message) {
+  public String originTopic(MessageExt message) {
     return message.getProperties().getOrDefault(MessageConst.PROPERTY_RETRY_TOPIC, topic);
   }
 }

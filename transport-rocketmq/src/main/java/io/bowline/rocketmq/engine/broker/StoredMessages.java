@@ -16,11 +16,11 @@ import org.apache.rocketmq.common.sysflag.MessageSysFlag;
 public final class StoredMessages {
   private StoredMessages() {}
 
-  public static MessagePosition place(GroupQueue queue, MessageExt message) {
+  public static MessagePosition positionOf(GroupQueue queue, MessageExt message) {
     return new MessagePosition(queue.toString(), message.getQueueOffset(), message.getMsgId());
   }
 
-  public static Content content(MessageExt message) {
+  public static Content toContent(MessageExt message) {
     Map<String, String> properties = new HashMap<>(message.getProperties());
     properties.keySet().removeAll(MessageConst.STRING_HASH_SET);
     String keys = message.getKeys();
@@ -29,17 +29,17 @@ public final class StoredMessages {
         keys == null ? List.of() : List.of(keys.split(MessageConst.KEY_SEPARATOR)),
         properties,
         message.getProperty(MessageConst.PROPERTY_SHARDING_KEY),
-        body(message));
+        decompressBody(message));
   }
 
   /** A body that cannot be decompressed is delivered as it is stored, as the client does. */
-  private static byte[] body(MessageExt message) {
+  private static byte[] decompressBody(MessageExt message) {
     byte[] stored = message.getBody() == null ? new byte[0] : message.getBody();
     if ((message.getSysFlag() & MessageSysFlag.COMPRESSED_FLAG) == 0) {
       return stored;
     }
     try {
-      return WireMessages.decompressed(stored);
+      return WireMessages.decompress(stored);
     } catch (IOException | RuntimeException corrupt) {
       return stored;
     }

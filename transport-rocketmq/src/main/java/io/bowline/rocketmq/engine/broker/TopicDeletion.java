@@ -15,13 +15,14 @@ public final class TopicDeletion {
   private TopicDeletion() {}
 
   /** Deletes on the masters only, since replicas follow them. */
-  public static void run(
+  public static void deleteWithGroups(
       DefaultMQAdminExt admin, Set<String> masters, String topic, List<String> groups)
       throws Exception {
-    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
     Set<String> withGroups = new HashSet<>(masters);
     if (!brokers.isEmpty()) { // an absent master would bring the topic back
-      withGroups.addAll(Brokers.masters(LayoutRecord.complete(admin, topic, brokers)));
+      withGroups.addAll(
+          Brokers.requireMasters(LayoutRecord.requireAllRecordedBrokers(admin, topic, brokers)));
     }
     for (String group : groups) {
       for (String added :
@@ -30,22 +31,22 @@ public final class TopicDeletion {
               MixAll.getDLQTopic(group),
               KeyBuilder.buildPopRetryTopicV1(topic, group),
               KeyBuilder.buildPopRetryTopicV2(topic, group))) {
-        delete(admin, added);
+        deleteTopic(admin, added);
       }
       for (String master : withGroups) {
         admin.deleteSubscriptionGroup(master, group, true);
       }
     }
-    delete(admin, topic);
+    deleteTopic(admin, topic);
     for (String namespace : List.of(LaneRecord.NAMESPACE, LayoutRecord.NAMESPACE)) {
       admin.deleteKvConfig(namespace, topic);
     }
   }
 
-  private static void delete(DefaultMQAdminExt admin, String topic) throws Exception {
-    Collection<BrokerData> brokers = Brokers.of(admin, topic);
+  private static void deleteTopic(DefaultMQAdminExt admin, String topic) throws Exception {
+    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
     if (!brokers.isEmpty()) {
-      admin.deleteTopicInBroker(Brokers.masters(brokers), topic);
+      admin.deleteTopicInBroker(Brokers.requireMasters(brokers), topic);
       admin.deleteTopicInNameServer(Set.copyOf(admin.getNameServerAddressList()), topic);
     }
   }

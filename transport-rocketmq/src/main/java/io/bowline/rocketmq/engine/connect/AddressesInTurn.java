@@ -15,23 +15,23 @@ import org.jspecify.annotations.Nullable;
  * takes the first one that accepts a connection, even if the proxy there does not work.
  */
 final class AddressesInTurn extends NameResolver.Factory {
-  private final NameResolver.Factory source;
-  private final int turn;
+  private final NameResolver.Factory delegate;
+  private final int rotation;
 
-  AddressesInTurn(NameResolver.Factory source, int turn) {
-    this.source = source;
-    this.turn = turn;
+  AddressesInTurn(NameResolver.Factory delegate, int rotation) {
+    this.delegate = delegate;
+    this.rotation = rotation;
   }
 
   @Override
   public @Nullable NameResolver newNameResolver(URI target, NameResolver.Args args) {
-    NameResolver resolver = source.newNameResolver(target, args);
+    NameResolver resolver = delegate.newNameResolver(target, args);
     return resolver == null ? null : new Rotating(resolver);
   }
 
   @Override
   public String getDefaultScheme() {
-    return source.getDefaultScheme();
+    return delegate.getDefaultScheme();
   }
 
   private final class Rotating extends NameResolver {
@@ -53,7 +53,7 @@ final class AddressesInTurn extends NameResolver.Factory {
             @Override
             public void onResult(ResolutionResult result) {
               List<EquivalentAddressGroup> addresses = new ArrayList<>(result.getAddresses());
-              Collections.rotate(addresses, -turn);
+              Collections.rotate(addresses, -rotation);
               listener.onResult(result.toBuilder().setAddresses(addresses).build());
             }
 

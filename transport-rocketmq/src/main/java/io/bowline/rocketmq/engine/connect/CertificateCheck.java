@@ -23,7 +23,8 @@ import javax.net.ssl.TrustManagerFactory;
  * clearly. The client itself only sees a broken connection, and retries.
  */
 final class CertificateCheck {
-  private static final String TRY = "; ssl.verify=false accepts any certificate, for tests only";
+  private static final String SKIP_VERIFICATION_HINT =
+      "; ssl.verify=false accepts any certificate, for tests only";
 
   private final SSLContext context;
   private final int timeoutMillis;
@@ -45,7 +46,7 @@ final class CertificateCheck {
    * @throws TransportException REFUSED if the certificate is not valid for this host
    * @throws IOException if it cannot be reached
    */
-  void demand(String address) throws IOException {
+  void verify(String address) throws IOException {
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon).replace("[", "").replace("]", "");
     int port = Integer.parseInt(address.substring(colon + 1));
@@ -61,13 +62,15 @@ final class CertificateCheck {
         tls.startHandshake();
       } catch (SSLException e) {
         throw new TransportException(
-            Verdict.REFUSED, "RocketMQ at %s %s".formatted(address, said(e)), e);
+            Verdict.REFUSED,
+            "RocketMQ at %s %s".formatted(address, describeHandshakeFailure(e)),
+            e);
       }
     }
   }
 
   /** Why a handshake failed, as a clause whose subject is the proxy. */
-  static String said(Throwable failure) {
+  static String describeHandshakeFailure(Throwable failure) {
     Throwable expired = Causes.find(failure, CertificateExpiredException.class).orElse(null);
     if (expired != null) {
       return "has a certificate that expired (" + expired.getMessage() + "): renew it there";
@@ -76,15 +79,18 @@ final class CertificateCheck {
     if (early != null) {
       return "has a certificate that is not valid yet (" + early.getMessage() + ")";
     }
-    if (RocketVerdicts.provesNoTrust(failure)) {
+    if (RocketVerdicts.isCertificateRejected(failure)) {
       CertificateException other = Causes.find(failure, CertificateException.class).orElse(null);
       String text = String.valueOf((other == null ? failure : other).getMessage());
       return text.contains("certification path") || text.contains("trustAnchors")
           ? "has a certificate of an authority that is not trusted here ("
               + text
               + "): name the authority's certificate by ssl.trust.store"
-              + TRY
-          : "has a certificate that is not for this host, or not in order (" + text + ")" + TRY;
+              + SKIP_VERIFICATION_HINT
+          : "has a certificate that is not for this host, or not in order ("
+              + text
+              + ")"
+              + SKIP_VERIFICATION_HINT;
     }
     return String.valueOf(failure.getMessage()).contains("unrecognized SSL message")
         ? "does not speak TLS: name the gRPC port of a proxy, 8081 by default, or set ssl=false"

@@ -30,35 +30,35 @@ import org.slf4j.LoggerFactory;
  */
 final class Channels {
   private static final Logger log = LoggerFactory.getLogger(Channels.class);
-  private static final int CONNECT_MILLIS = 3_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
 
   private final RocketSettings settings;
   private final Workers workers;
   private final OncePerMinute warnings = new OncePerMinute();
-  private volatile @Nullable SslContext tls;
+  private volatile @Nullable SslContext lastTlsContext;
 
   /** Throws REFUSED if the trust store cannot be read. */
   Channels(RocketSettings settings, Workers workers) {
     this.settings = settings;
     this.workers = workers;
-    tls = settings.sslEnabled() ? readTls(settings) : null;
+    lastTlsContext = settings.sslEnabled() ? readTls(settings) : null;
   }
 
   /**
    * A channel that connects at its first request, and never repeats one.
    *
-   * @param turn which of several addresses it tries first
+   * @param firstAddressIndex which of several addresses it tries first
    */
   @SuppressWarnings("deprecation") // RocketMQ's client names its proxies by the same means.
-  ManagedChannel open(Endpoints endpoints, int turn) {
+  ManagedChannel open(Endpoints endpoints, int firstAddressIndex) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(endpoints.getGrpcTarget())
-            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .maxInboundMessageSize(Integer.MAX_VALUE)
-            .executor(workers.callbacks)
+            .executor(workers.callbackExecutor)
             .disableRetry();
     if (settings.sslEnabled()) {
-      builder.sslContext(presentTls());
+      builder.sslContext(reloadTlsContext());
     } else {
       builder.usePlaintext();
     }
@@ -66,12 +66,12 @@ final class Channels {
     NameResolver.Factory addresses =
         numeric == null
             ? NameResolverRegistry.getDefaultRegistry().asFactory()
-            : new NumericAddresses(numeric, configuredName());
-    return builder.nameResolverFactory(new AddressesInTurn(addresses, turn)).build();
+            : new NumericAddresses(numeric, configuredHostName());
+    return builder.nameResolverFactory(new AddressesInTurn(addresses, firstAddressIndex)).build();
   }
 
   /** The host name in the address, if certificates are verified. */
-  private Optional<String> configuredName() {
+  private Optional<String> configuredHostName() {
     Endpoints configured = new Endpoints(settings.endpoints());
     return settings.verifiesCertificates() && configured.toSocketAddresses() == null
         ? Optional.of(configured.getAddresses().get(0).getHost())
@@ -82,15 +82,15 @@ final class Channels {
    * Keeps the last TLS context if the trust store is unreadable: a file that is just being replaced
    * must not prevent a connection.
    */
-  private @Nullable SslContext presentTls() {
+  private @Nullable SslContext reloadTlsContext() {
     try {
-      tls = readTls(settings);
+      lastTlsContext = readTls(settings);
     } catch (TransportException e) {
       if (warnings.allows("trust")) {
         log.warn("{}. The authorities that were read before stay trusted", e.getMessage());
       }
     }
-    return tls;
+    return lastTlsContext;
   }
 
   private static SslContext readTls(RocketSettings settings) {

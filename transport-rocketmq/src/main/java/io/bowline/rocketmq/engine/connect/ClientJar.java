@@ -16,14 +16,14 @@ import org.slf4j.LoggerFactory;
 /** Checks that the class path has a rocketmq-client-java whose protocol classes can be used. */
 public final class ClientJar {
   private static final Logger log = LoggerFactory.getLogger(ClientJar.class);
-  private static final Pattern VERSION = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\b.*");
+  private static final Pattern VERSION_PATTERN = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\b.*");
 
   /** The transport uses internal classes of the library, which any other version may change. */
-  private static final List<String> TESTED = List.of("5.2.0", "5.2.2");
+  private static final List<String> TESTED_VERSIONS = List.of("5.2.0", "5.2.2");
 
-  private static final String REMEDY =
+  private static final String VERSION_ADVICE =
       "Use org.apache.rocketmq:rocketmq-client-java "
-          + String.join(" or ", TESTED)
+          + String.join(" or ", TESTED_VERSIONS)
           + "; the dependency tree shows which dependency selects another version";
 
   private ClientJar() {}
@@ -32,7 +32,7 @@ public final class ClientJar {
    * Throws REFUSED if the class path has no usable client, and warns about a version that was not
    * tested.
    */
-  public static void check() {
+  public static void requireCompatible() {
     checkVersion(String.valueOf(MetadataUtils.getVersion())).ifPresent(log::warn);
     if (!hasItsOwnProtocol()) {
       throw new TransportException(
@@ -45,24 +45,28 @@ public final class ClientJar {
 
   /** Returns the warning for an untested version. A repackaged jar may not know its version. */
   static Optional<String> checkVersion(String version) {
-    Matcher parts = VERSION.matcher(version);
+    Matcher parts = VERSION_PATTERN.matcher(version);
     if (parts.matches() && (!parts.group(1).equals("5") || Integer.parseInt(parts.group(2)) < 2)) {
       throw new TransportException(
           Verdict.REFUSED,
-          "RocketMQ's client cannot start: the class path has version " + version + ". " + REMEDY);
+          "RocketMQ's client cannot start: the class path has version "
+              + version
+              + ". "
+              + VERSION_ADVICE);
     }
-    if (TESTED.contains(version)) {
+    if (TESTED_VERSIONS.contains(version)) {
       return Optional.empty();
     }
     return Optional.of(
         "Bowline uses internal classes of RocketMQ's client, and was not tested with %s on the class path. %s"
-            .formatted(parts.matches() ? "version " + version : "the unknown version", REMEDY));
+            .formatted(
+                parts.matches() ? "version " + version : "the unknown version", VERSION_ADVICE));
   }
 
   /** The error for a jar that lacks a class or a method. */
-  public static TransportException unfit(LinkageError cause) {
+  public static TransportException incompatibleJarFailure(LinkageError cause) {
     return new TransportException(
-        Verdict.REFUSED, "RocketMQ's client cannot start: " + cause + ". " + REMEDY, cause);
+        Verdict.REFUSED, "RocketMQ's client cannot start: " + cause + ". " + VERSION_ADVICE, cause);
   }
 
   /** The jar rocketmq-proto has classes of the same names for another Protobuf. */

@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
  * They are renewed each minute, halfway to their expiry, and after a refusal. Thread-safe.
  */
 public final class Login {
-  private static final Duration LONGEST_USE = Duration.ofMinutes(1);
+  private static final Duration MAX_RENEWAL_INTERVAL = Duration.ofMinutes(1);
 
   /** The supplier is asked at most once in this time. */
-  private static final Duration SHORTEST_USE = Duration.ofSeconds(1);
+  private static final Duration MIN_RENEWAL_INTERVAL = Duration.ofSeconds(1);
 
   private final @Nullable Supplier<Credentials> supplier;
   private final Workers workers;
   private volatile @Nullable Credentials current;
-  private volatile long suppliedAt;
-  private volatile long renewAt;
+  private volatile long suppliedAtNanos;
+  private volatile long renewAtNanos;
   private CompletableFuture<Void> renewal = CompletableFuture.completedFuture(null);
 
   Login(RocketSettings settings, Workers workers) {
@@ -33,7 +33,7 @@ public final class Login {
     if (supplier == null) {
       current = settings.fixedCredentials().orElse(null);
     } else {
-      use(supplier.get());
+      cacheCredentials(supplier.get());
     }
   }
 
@@ -46,44 +46,48 @@ public final class Login {
    * Returns the cached credentials, or null without a login. Starts a renewal that is due, but
    * never waits.
    */
-  public @Nullable Credentials current() {
-    if (supplier != null && System.nanoTime() - renewAt >= 0) {
-      var unused = renew(supplier);
+  public @Nullable Credentials currentCredentials() {
+    if (supplier != null && System.nanoTime() - renewAtNanos >= 0) {
+      var unused = startRenewal(supplier);
     }
     return current;
   }
 
   /** Completes with whether there are other credentials than these refused ones. */
-  public CompletableFuture<Boolean> replace(@Nullable Credentials refused) {
+  public CompletableFuture<Boolean> replaceRefused(@Nullable Credentials refused) {
     if (supplier == null || !Objects.equals(refused, current)) {
       return CompletableFuture.completedFuture(supplier != null);
     }
-    return renew(supplier).handle((done, failure) -> !Objects.equals(refused, current));
+    return startRenewal(supplier).handle((done, failure) -> !Objects.equals(refused, current));
   }
 
   /** Waits for new credentials from the supplier, unless it has just been asked. */
-  public void update() {
-    if (System.nanoTime() - suppliedAt >= SHORTEST_USE.toNanos()) {
-      replace(current).join();
+  public void renewAndWait() {
+    if (System.nanoTime() - suppliedAtNanos >= MIN_RENEWAL_INTERVAL.toNanos()) {
+      replaceRefused(current).join();
     }
   }
 
-  private synchronized CompletableFuture<Void> renew(Supplier<Credentials> from) {
+  private synchronized CompletableFuture<Void> startRenewal(Supplier<Credentials> from) {
     if (renewal.isDone()) {
-      long delay = suppliedAt + SHORTEST_USE.toNanos() - System.nanoTime();
-      renewal = CompletableFuture.runAsync(() -> use(from.get()), workers.blockingAfter(delay));
+      long delay = suppliedAtNanos + MIN_RENEWAL_INTERVAL.toNanos() - System.nanoTime();
+      renewal =
+          CompletableFuture.runAsync(
+              () -> cacheCredentials(from.get()), workers.delayedBlockingExecutor(delay));
     }
     return renewal;
   }
 
-  private void use(Credentials supplied) {
+  private void cacheCredentials(Credentials supplied) {
     Duration half =
         supplied
             .expiry()
             .map(end -> Duration.between(Instant.now(), end).dividedBy(2))
-            .orElse(LONGEST_USE);
+            .orElse(MAX_RENEWAL_INTERVAL);
     current = supplied;
-    suppliedAt = System.nanoTime();
-    renewAt = suppliedAt + (half.isNegative() ? 0 : Durations.min(half, LONGEST_USE).toNanos());
+    suppliedAtNanos = System.nanoTime();
+    renewAtNanos =
+        suppliedAtNanos
+            + (half.isNegative() ? 0 : Durations.min(half, MAX_RENEWAL_INTERVAL).toNanos());
   }
 }

@@ -14,35 +14,35 @@ import org.slf4j.LoggerFactory;
  */
 public final class NamespaceCheck {
   private static final Logger log = LoggerFactory.getLogger(NamespaceCheck.class);
-  private static final String NO_NAMESPACE = "bowline-no-such-namespace";
+  private static final String NONEXISTENT_NAMESPACE = "bowline-no-such-namespace";
 
   private final RocketClient client;
   private final RocketSettings settings;
-  private volatile boolean decided;
+  private volatile boolean checked;
   private volatile List<String> risks = List.of();
 
   public NamespaceCheck(RocketClient client) {
     this.client = client;
     settings = client.settings();
-    decided = settings.namespace().isEmpty();
+    checked = settings.namespace().isEmpty();
   }
 
   /**
    * Tests with an existing topic whether the proxy ignores namespaces, unless that is already
    * known. Never throws.
    */
-  public void checkBy(String topic) {
-    if (decided) {
+  public void checkWithTopic(String topic) {
+    if (checked) {
       return;
     }
     try {
-      if (client.exists(topic, NO_NAMESPACE)) {
-        ignored();
+      if (client.topicExists(topic, NONEXISTENT_NAMESPACE)) {
+        reportNamespaceIgnored();
       }
-      decided = true;
+      checked = true;
     } catch (TransportException e) {
       if (e.verdict() == Verdict.REFUSED) {
-        decided = true;
+        checked = true;
       }
       log.warn(
           "Whether the option namespace={} separates anything cannot be verified; Apache's proxies"
@@ -52,7 +52,7 @@ public final class NamespaceCheck {
     }
   }
 
-  private synchronized void ignored() {
+  private synchronized void reportNamespaceIgnored() {
     if (risks.isEmpty()) {
       String risk =
           ("RocketMQ at %s ignores the option namespace=%s, so services of all namespaces share"

@@ -17,11 +17,11 @@ import org.apache.rocketmq.shaded.io.grpc.NameResolver;
  */
 final class NumericAddresses extends NameResolver.Factory {
   private final List<InetSocketAddress> addresses;
-  private final Optional<String> configuredName;
+  private final Optional<String> configuredHostName;
 
-  NumericAddresses(List<InetSocketAddress> addresses, Optional<String> configuredName) {
+  NumericAddresses(List<InetSocketAddress> addresses, Optional<String> configuredHostName) {
     this.addresses = List.copyOf(addresses);
-    this.configuredName = configuredName;
+    this.configuredHostName = configuredHostName;
   }
 
   @Override
@@ -29,14 +29,15 @@ final class NumericAddresses extends NameResolver.Factory {
     return new NameResolver() {
       @Override
       public String getServiceAuthority() {
-        return authority(addresses.get(0).getHostString(), addresses.get(0));
+        return formatAuthority(addresses.get(0).getHostString(), addresses.get(0));
       }
 
       @Override
       public void start(Listener2 listener) {
         listener.onResult(
             ResolutionResult.newBuilder()
-                .setAddresses(addresses.stream().flatMap(NumericAddresses.this::groups).toList())
+                .setAddresses(
+                    addresses.stream().flatMap(NumericAddresses.this::toAddressGroups).toList())
                 .build());
       }
 
@@ -47,20 +48,20 @@ final class NumericAddresses extends NameResolver.Factory {
     };
   }
 
-  private Stream<EquivalentAddressGroup> groups(InetSocketAddress address) {
-    return Stream.concat(Stream.of(address.getHostString()), configuredName.stream())
-        .map(host -> group(host, address));
+  private Stream<EquivalentAddressGroup> toAddressGroups(InetSocketAddress address) {
+    return Stream.concat(Stream.of(address.getHostString()), configuredHostName.stream())
+        .map(host -> toAddressGroup(host, address));
   }
 
-  private static EquivalentAddressGroup group(String host, InetSocketAddress address) {
+  private static EquivalentAddressGroup toAddressGroup(String host, InetSocketAddress address) {
     return new EquivalentAddressGroup(
         address,
         Attributes.newBuilder()
-            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, authority(host, address))
+            .set(EquivalentAddressGroup.ATTR_AUTHORITY_OVERRIDE, formatAuthority(host, address))
             .build());
   }
 
-  private static String authority(String host, InetSocketAddress address) {
+  private static String formatAuthority(String host, InetSocketAddress address) {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + address.getPort();
   }
 

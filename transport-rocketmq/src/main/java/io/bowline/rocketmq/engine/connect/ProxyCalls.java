@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The signed requests of one client id, on connections that it shares with others. Thread-safe. */
 public final class ProxyCalls {
-  private final ClientId id = new ClientId();
+  private final ClientId clientId = new ClientId();
   private final RocketSettings settings;
   private final Login login;
   private final ProxyConnections connections;
@@ -49,7 +49,7 @@ public final class ProxyCalls {
   }
 
   /** The calls of a client in this namespace, on the same connections. */
-  ProxyCalls in(String other) {
+  ProxyCalls inNamespace(String other) {
     return other.equals(namespace) ? this : new ProxyCalls(settings, login, connections, other);
   }
 
@@ -59,22 +59,22 @@ public final class ProxyCalls {
    * @return its answers, or the client's exception for their status; cancel it to end the request
    */
   public <Q, A> CompletableFuture<List<A>> call(
-      ProxyAddress proxy, Rpc<Q, A> rpc, Q request, Duration within) {
+      ProxyAddress proxy, Rpc<Q, A> rpc, Q request, Duration timeout) {
     CompletableFuture<List<A>> result = new CompletableFuture<>();
-    new Attempt<>(new Request<>(proxy, rpc, request, within, result), true).start();
+    new Attempt<>(new Request<>(proxy, rpc, request, timeout, result), true).start();
     return result;
   }
 
-  Connection connection(ProxyAddress proxy) {
-    return connections.to(proxy);
+  Connection connectionTo(ProxyAddress proxy) {
+    return connections.connectionTo(proxy);
   }
 
   /** The headers for a stream, with the present credentials. */
-  Metadata sign() {
-    return sign(login.current());
+  Metadata signedHeaders() {
+    return signedHeaders(login.currentCredentials());
   }
 
-  private Metadata sign(@Nullable Credentials credentials) {
+  private Metadata signedHeaders(@Nullable Credentials credentials) {
     ClientConfigurationBuilder signer =
         ClientConfiguration.newBuilder().setEndpoints(settings.endpoints()).setNamespace(namespace);
     if (credentials != null) {
@@ -88,7 +88,7 @@ public final class ProxyCalls {
                   .orElseGet(() -> new SessionCredentials(key, secret)));
     }
     try {
-      return Signature.sign(signer.build(), id);
+      return Signature.sign(signer.build(), clientId);
     } catch (GeneralSecurityException e) {
       throw new TransportException(
           Verdict.REFUSED, "This JVM cannot sign a request to RocketMQ: " + e, e);
@@ -99,34 +99,34 @@ public final class ProxyCalls {
       ProxyAddress proxy,
       Rpc<Q, A> rpc,
       Q body,
-      Duration within,
+      Duration timeout,
       CompletableFuture<List<A>> result) {}
 
   private final class Attempt<Q, A> {
     private final Request<Q, A> request;
-    private final boolean first;
-    private final @Nullable Credentials credentials = login.current();
+    private final boolean firstAttempt;
+    private final @Nullable Credentials credentials = login.currentCredentials();
     private final List<A> answers = new ArrayList<>();
 
-    Attempt(Request<Q, A> request, boolean first) {
+    Attempt(Request<Q, A> request, boolean firstAttempt) {
       this.request = request;
-      this.first = first;
+      this.firstAttempt = firstAttempt;
     }
 
     void start() {
       try {
-        Metadata headers = sign(credentials);
+        Metadata headers = signedHeaders(credentials);
         Metadata copy = new Metadata(); // gRPC owns the original
         copy.merge(headers);
         Context signed = new Context(request.proxy.endpoints, copy);
-        Connection connection = connections.to(request.proxy);
+        Connection connection = connections.connectionTo(request.proxy);
         long askedAt = System.nanoTime();
         ClientCall<Q, A> call =
             connection.channel.newCall(
                 request.rpc.method(),
                 CallOptions.DEFAULT.withDeadlineAfter(
-                    request.within.toNanos(), TimeUnit.NANOSECONDS));
-        call.start(listener(connection, signed, askedAt), headers);
+                    request.timeout.toNanos(), TimeUnit.NANOSECONDS));
+        call.start(createListener(connection, signed, askedAt), headers);
         call.request(Integer.MAX_VALUE);
         call.sendMessage(request.body);
         call.halfClose();
@@ -134,7 +134,7 @@ public final class ProxyCalls {
             request.result.whenComplete(
                 (done, failure) -> {
                   if (failure instanceof CancellationException) {
-                    connection.unansweredSince(askedAt);
+                    connection.onRequestUnanswered(askedAt);
                     call.cancel("its answer is no longer awaited", null);
                   }
                 });
@@ -143,51 +143,56 @@ public final class ProxyCalls {
       }
     }
 
-    private ClientCall.Listener<A> listener(Connection connection, Context signed, long askedAt) {
+    private ClientCall.Listener<A> createListener(
+        Connection connection, Context signed, long askedAt) {
       return new ClientCall.Listener<>() {
         @Override
         public void onMessage(A answer) {
-          connection.answered();
+          connection.onAnswered();
           answers.add(answer);
         }
 
         @Override
         public void onClose(Status status, Metadata trailers) {
           if (status.isOk()) {
-            answered(signed);
+            onAnswered(signed);
             return;
           }
           if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            connection.unansweredSince(askedAt);
+            connection.onRequestUnanswered(askedAt);
           }
           if (status.getCode() == Status.Code.UNAVAILABLE) {
             connection.retire();
           }
-          failed(RocketVerdicts.explained(status, request.proxy).asRuntimeException(trailers));
+          onFailed(
+              RocketVerdicts.withExplanation(status, request.proxy).asRuntimeException(trailers));
         }
       };
     }
 
-    private void answered(Context signed) {
+    private void onAnswered(Context signed) {
       try {
         StatusChecker.check(
-            request.rpc.status().apply(answers),
+            request.rpc.statusReader().apply(answers),
             new RpcFuture<>(signed, request.body, Futures.immediateVoidFuture()));
         request.result.complete(answers);
       } catch (ClientException | RuntimeException | LinkageError e) {
-        failed(e);
+        onFailed(e);
       }
     }
 
-    private void failed(Throwable failure) {
-      if (first && RocketVerdicts.isLoginRefused(failure)) {
-        var unused = login.replace(credentials).thenAccept(renewed -> refused(failure, renewed));
+    private void onFailed(Throwable failure) {
+      if (firstAttempt && RocketVerdicts.isLoginRefused(failure)) {
+        var unused =
+            login
+                .replaceRefused(credentials)
+                .thenAccept(renewed -> retryIfRenewed(failure, renewed));
       } else {
         request.result.completeExceptionally(failure);
       }
     }
 
-    private void refused(Throwable refusal, boolean renewed) {
+    private void retryIfRenewed(Throwable refusal, boolean renewed) {
       if (renewed && !request.result.isDone()) {
         new Attempt<>(request, false).start();
       } else {

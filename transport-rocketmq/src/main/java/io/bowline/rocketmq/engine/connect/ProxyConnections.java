@@ -23,35 +23,36 @@ public final class ProxyConnections {
    * The shortest time between two connections to a proxy, and the shortest wait for an answer after
    * which a connection counts as silent.
    */
-  private static final long SHORTEST_NANOS = 1_000_000_000;
+  private static final long MIN_RECONNECT_INTERVAL_NANOS = 1_000_000_000;
 
   private final Channels channels;
-  private final Map<ProxyAddress, Connection> open = new HashMap<>();
+  private final Map<ProxyAddress, Connection> connectionsByProxy = new HashMap<>();
   private boolean closed;
 
   /** One channel. After its replacement, its open requests may still be answered. */
   static final class Connection {
     final ManagedChannel channel;
-    private final int turn;
-    private final long openedAt = System.nanoTime();
-    private volatile long answeredAt = openedAt;
+    private final int firstAddressIndex;
+    private final long openedAtNanos = System.nanoTime();
+    private volatile long lastAnswerNanos = openedAtNanos;
     private volatile boolean silent;
-    private volatile boolean used;
+    private volatile boolean everAnswered;
     private volatile boolean retired;
 
-    private Connection(ManagedChannel channel, int turn) {
+    private Connection(ManagedChannel channel, int firstAddressIndex) {
       this.channel = channel;
-      this.turn = turn;
+      this.firstAddressIndex = firstAddressIndex;
     }
 
-    void answered() {
-      answeredAt = System.nanoTime();
-      used = true;
+    void onAnswered() {
+      lastAnswerNanos = System.nanoTime();
+      everAnswered = true;
     }
 
     /** A request was given up. The connection is silent if no other was answered meanwhile. */
-    void unansweredSince(long askedAt) {
-      if (askedAt - answeredAt >= 0 && System.nanoTime() - askedAt >= SHORTEST_NANOS) {
+    void onRequestUnanswered(long askedAt) {
+      if (askedAt - lastAnswerNanos >= 0
+          && System.nanoTime() - askedAt >= MIN_RECONNECT_INTERVAL_NANOS) {
         silent = true;
       }
     }
@@ -69,10 +70,10 @@ public final class ProxyConnections {
       boolean broken =
           retired
               || state == ConnectivityState.TRANSIENT_FAILURE
-              || (used && state == ConnectivityState.IDLE);
+              || (everAnswered && state == ConnectivityState.IDLE);
       return !silent
           && !channel.isShutdown()
-          && (!broken || System.nanoTime() - openedAt < SHORTEST_NANOS);
+          && (!broken || System.nanoTime() - openedAtNanos < MIN_RECONNECT_INTERVAL_NANOS);
     }
   }
 
@@ -81,12 +82,12 @@ public final class ProxyConnections {
   }
 
   /** The connection for the next request. Throws REFUSED after {@link #close}. */
-  synchronized Connection to(ProxyAddress proxy) {
+  synchronized Connection connectionTo(ProxyAddress proxy) {
     if (closed) {
       throw new TransportException(
           Verdict.REFUSED, "RocketMQ at " + proxy + " was not asked: this transport is closed");
     }
-    Connection last = open.get(proxy);
+    Connection last = connectionsByProxy.get(proxy);
     if (last != null && last.isUsable()) {
       return last;
     }
@@ -97,9 +98,9 @@ public final class ProxyConnections {
       }
     }
     dropUnusable();
-    int turn = last == null ? 0 : last.turn + 1;
+    int turn = last == null ? 0 : last.firstAddressIndex + 1;
     Connection next = new Connection(channels.open(proxy.endpoints, turn), turn);
-    open.put(proxy, next);
+    connectionsByProxy.put(proxy, next);
     return next;
   }
 
@@ -108,16 +109,16 @@ public final class ProxyConnections {
    * requested again.
    */
   private void dropUnusable() {
-    open.values().stream()
+    connectionsByProxy.values().stream()
         .filter(each -> !each.isUsable())
         .forEach(each -> each.channel.shutdown());
-    open.values().removeIf(each -> each.channel.isShutdown());
+    connectionsByProxy.values().removeIf(each -> each.channel.isShutdown());
   }
 
   /** Closes the connections, and fails their open requests. */
   synchronized void close() {
     closed = true;
-    open.values().forEach(each -> each.channel.shutdownNow());
-    open.clear();
+    connectionsByProxy.values().forEach(each -> each.channel.shutdownNow());
+    connectionsByProxy.clear();
   }
 }

@@ -29,54 +29,55 @@ import org.apache.rocketmq.shaded.io.grpc.Status;
  * settings from a stream, and forgets them when it restarts or misses the heartbeats. Thread-safe.
  */
 public final class ProxySessions {
-  private static final Duration HEARTBEAT = Duration.ofSeconds(10);
-  private static final Duration LEAVE_WITHIN = Duration.ofSeconds(1);
+  private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
+  private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
 
   private final ProxyCalls calls;
   private final Workers workers;
-  private final Settings announced;
-  private final Duration within;
+  private final Settings clientSettings;
+  private final Duration requestTimeout;
   private final Map<ProxyAddress, Session> sessions = new HashMap<>();
   private boolean closed;
 
   /**
    * A session is opened when its proxy is first used.
    *
-   * @param within how long a proxy may take to answer
+   * @param requestTimeout how long a proxy may take to answer
    */
-  public ProxySessions(ProxyCalls calls, Workers workers, Settings announced, Duration within) {
+  public ProxySessions(
+      ProxyCalls calls, Workers workers, Settings clientSettings, Duration requestTimeout) {
     this.calls = calls;
     this.workers = workers;
-    this.announced = announced;
-    this.within = within;
+    this.clientSettings = clientSettings;
+    this.requestTimeout = requestTimeout;
   }
 
   /** Completes with the proxy's settings once it knows this client; at once if it does. */
-  public CompletableFuture<Settings> at(ProxyAddress proxy) {
+  public CompletableFuture<Settings> ensureRegistered(ProxyAddress proxy) {
     try {
-      return session(proxy).registered;
+      return getOrOpenSession(proxy).registered;
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
   /** Passes on the failure of a registration only if the proxy was not reached. */
-  public static CompletableFuture<Settings> unlessRefused(Throwable failure) {
-    return RocketVerdicts.isCut(failure)
-            || RocketVerdicts.isDeadline(failure)
-            || RocketVerdicts.unwrapped(failure) instanceof TransportException
+  public static CompletableFuture<Settings> ignoreRefusal(Throwable failure) {
+    return RocketVerdicts.isUnavailable(failure)
+            || RocketVerdicts.isDeadlineExceeded(failure)
+            || RocketVerdicts.unwrap(failure) instanceof TransportException
         ? CompletableFuture.failedFuture(failure)
         : CompletableFuture.completedFuture(Settings.getDefaultInstance());
   }
 
-  private synchronized Session session(ProxyAddress proxy) {
+  private synchronized Session getOrOpenSession(ProxyAddress proxy) {
     if (closed) {
       throw new TransportException(Verdict.REFUSED, "This client of " + proxy + " is closed");
     }
-    Connection connection = calls.connection(proxy);
+    Connection connection = calls.connectionTo(proxy);
     Session session = sessions.get(proxy);
     if (session == null || session.connection != connection) {
-      forget(proxy);
+      endSession(proxy);
       session = new Session(proxy, connection);
       session.open();
       sessions.put(proxy, session);
@@ -85,7 +86,7 @@ public final class ProxySessions {
   }
 
   /** The proxy no longer knows this client, so its next use registers it again. */
-  public synchronized void forget(ProxyAddress proxy) {
+  public synchronized void endSession(ProxyAddress proxy) {
     Session session = sessions.get(proxy);
     if (session != null) {
       session.end();
@@ -119,46 +120,46 @@ public final class ProxySessions {
 
     void open() {
       long askedAt = System.nanoTime();
-      stream.start(this, calls.sign());
+      stream.start(this, calls.signedHeaders());
       stream.request(Integer.MAX_VALUE);
-      write(TelemetryCommand.newBuilder().setSettings(announced));
+      sendCommand(TelemetryCommand.newBuilder().setSettings(clientSettings));
       var unused =
           registered
               .copy()
-              .orTimeout(within.toNanos(), TimeUnit.NANOSECONDS)
+              .orTimeout(requestTimeout.toNanos(), TimeUnit.NANOSECONDS)
               .whenCompleteAsync(
                   (settings, failure) -> {
                     if (failure == null) {
-                      workers.after(HEARTBEAT, this::heartbeat);
+                      workers.runAfter(HEARTBEAT_INTERVAL, this::sendHeartbeat);
                     } else if (failure instanceof TimeoutException) {
-                      connection.unansweredSince(askedAt);
-                      fail(
+                      connection.onRequestUnanswered(askedAt);
+                      failSession(
                           Status.DEADLINE_EXCEEDED.withDescription(
                               "the proxy did not register the client"));
                     }
                   },
-                  workers.callbacks);
+                  workers.callbackExecutor);
     }
 
     @Override
     public void onMessage(TelemetryCommand command) {
-      connection.answered();
+      connection.onAnswered();
       if (command.hasSettings()) {
         registered.complete(command.getSettings());
       } else if (command.hasReconnectEndpointsCommand()) {
         connection.retire();
       } else if (command.hasPrintThreadStackTraceCommand()) {
         String nonce = command.getPrintThreadStackTraceCommand().getNonce();
-        decline(
+        replyNotImplemented(
             TelemetryCommand.newBuilder()
                 .setThreadStackTrace(ThreadStackTrace.newBuilder().setNonce(nonce)));
       } else if (command.hasVerifyMessageCommand()) {
         String nonce = command.getVerifyMessageCommand().getNonce();
-        decline(
+        replyNotImplemented(
             TelemetryCommand.newBuilder()
                 .setVerifyMessageResult(VerifyMessageResult.newBuilder().setNonce(nonce)));
       } else if (command.hasStatus() && command.getStatus().getCode() != Code.OK) {
-        fail(Status.FAILED_PRECONDITION.withDescription(command.getStatus().getMessage()));
+        failSession(Status.FAILED_PRECONDITION.withDescription(command.getStatus().getMessage()));
       }
     }
 
@@ -167,18 +168,18 @@ public final class ProxySessions {
       if (status.getCode() == Status.Code.UNAVAILABLE) {
         connection.retire();
       }
-      fail(
+      failSession(
           status.isOk()
               ? Status.ABORTED.withDescription("the proxy ended the session")
-              : RocketVerdicts.explained(status, proxy));
+              : RocketVerdicts.withExplanation(status, proxy));
     }
 
-    private void decline(TelemetryCommand.Builder reply) {
+    private void replyNotImplemented(TelemetryCommand.Builder reply) {
       reply.getStatusBuilder().setCode(Code.NOT_IMPLEMENTED);
-      write(reply);
+      sendCommand(reply);
     }
 
-    private void write(TelemetryCommand.Builder command) {
+    private void sendCommand(TelemetryCommand.Builder command) {
       synchronized (ProxySessions.this) {
         if (!ended) {
           stream.sendMessage(command.build());
@@ -186,40 +187,40 @@ public final class ProxySessions {
       }
     }
 
-    private void heartbeat() {
+    private void sendHeartbeat() {
       if (ended || !connection.isUsable()) {
         end();
         return;
       }
       HeartbeatRequest.Builder request =
-          HeartbeatRequest.newBuilder().setClientType(announced.getClientType());
-      if (announced.hasSubscription()) {
-        request.setGroup(announced.getSubscription().getGroup());
+          HeartbeatRequest.newBuilder().setClientType(clientSettings.getClientType());
+      if (clientSettings.hasSubscription()) {
+        request.setGroup(clientSettings.getSubscription().getGroup());
       }
       var unused =
           calls
-              .call(proxy, Rpc.HEARTBEAT, request.build(), within)
+              .call(proxy, Rpc.HEARTBEAT, request.build(), requestTimeout)
               .whenComplete(
                   (answer, failure) -> {
                     if (failure != null && RocketVerdicts.isUnregistered(failure)) {
                       end();
                     }
                   });
-      workers.after(HEARTBEAT, this::heartbeat);
+      workers.runAfter(HEARTBEAT_INTERVAL, this::sendHeartbeat);
     }
 
     CompletableFuture<?> leave() {
       end();
       var request = NotifyClientTerminationRequest.newBuilder();
-      if (announced.hasSubscription()) {
-        request.setGroup(announced.getSubscription().getGroup());
+      if (clientSettings.hasSubscription()) {
+        request.setGroup(clientSettings.getSubscription().getGroup());
       }
       return calls
-          .call(proxy, Rpc.LEAVE, request.build(), LEAVE_WITHIN)
+          .call(proxy, Rpc.LEAVE, request.build(), LEAVE_TIMEOUT)
           .exceptionally(failure -> List.of());
     }
 
-    private void fail(Status status) {
+    private void failSession(Status status) {
       end();
       registered.completeExceptionally(status.asRuntimeException());
     }
@@ -234,7 +235,7 @@ public final class ProxySessions {
           ended = true;
           sessions.remove(proxy, this);
           stream.halfClose();
-          workers.after(LEAVE_WITHIN, () -> stream.cancel("the session has ended", null));
+          workers.runAfter(LEAVE_TIMEOUT, () -> stream.cancel("the session has ended", null));
         }
       }
     }

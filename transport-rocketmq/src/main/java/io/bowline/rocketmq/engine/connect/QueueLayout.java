@@ -15,54 +15,58 @@ import org.apache.rocketmq.shaded.com.google.common.hash.Hashing;
 /**
  * The writable queues of a topic, over which message groups are hashed. Pure and immutable.
  *
- * @param queues their number by the name of their master, in the order of the route
- * @param local whether each master has its own proxy. Then the client selects the master of a
- *     message; otherwise the proxy does, whatever the client asks for
+ * @param queuesByMaster their number by the name of their master, in the order of the route
+ * @param localProxies whether each master has its own proxy. Then the client selects the master of
+ *     a message; otherwise the proxy does, whatever the client asks for
  */
-public record QueueLayout(Map<String, Integer> queues, boolean local) {
+public record QueueLayout(Map<String, Integer> queuesByMaster, boolean localProxies) {
   public static final QueueLayout NONE = new QueueLayout(Map.of(), false);
 
-  private static final String LOCAL = "local;";
-  private static final Pattern MASTER = Pattern.compile("([^;]+):([1-9]\\d{0,5})");
+  private static final String LOCAL_PREFIX = "local;";
+  private static final Pattern MASTER_PATTERN = Pattern.compile("([^;]+):([1-9]\\d{0,5})");
 
   /** Reads what {@link #toString} wrote. */
   public static QueueLayout parse(String text) {
     Map<String, Integer> queues = new LinkedHashMap<>();
-    MASTER
+    MASTER_PATTERN
         .matcher(text)
         .results()
         .forEach(each -> queues.put(each.group(1), Integer.parseInt(each.group(2))));
-    return new QueueLayout(queues, text.startsWith(LOCAL));
+    return new QueueLayout(queues, text.startsWith(LOCAL_PREFIX));
   }
 
   /** The masters of this layout that are not among the given ones. */
-  public List<String> without(Collection<String> present) {
-    return queues.keySet().stream().filter(name -> !present.contains(name)).sorted().toList();
+  public List<String> mastersMissingFrom(Collection<String> present) {
+    return queuesByMaster.keySet().stream()
+        .filter(name -> !present.contains(name))
+        .sorted()
+        .toList();
   }
 
   /** The master to whose proxy RocketMQ's own client sends a message group. */
   public String masterOf(String group) {
     long hash = Hashing.sipHash24().hashBytes(group.getBytes(UTF_8)).asLong();
-    return queueAt(queues, Math.floorMod(hash, size())).master;
+    return queueAt(queuesByMaster, Math.floorMod(hash, queueCount())).master;
   }
 
   /** Whether a message group reaches the same queue in the given layout as in this one. */
-  public boolean keeps(String group, QueueLayout present) {
-    if (local) {
-      return present.queues.containsKey(masterOf(group));
+  public boolean mapsToSameQueue(String group, QueueLayout present) {
+    if (localProxies) {
+      return present.queuesByMaster.containsKey(masterOf(group));
     }
-    return queues.equals(present.queues)
-        || (!present.queues.isEmpty()
-            && selectedByProxy(group).equals(present.selectedByProxy(group)));
+    return queuesByMaster.equals(present.queuesByMaster)
+        || (!present.queuesByMaster.isEmpty()
+            && queueSelectedByProxy(group).equals(present.queueSelectedByProxy(group)));
   }
 
   /** Selects the queue of a message group as the proxy's SendMessageQueueSelector does. */
-  private Queue selectedByProxy(String group) {
-    return queueAt(new TreeMap<>(queues), Hashing.consistentHash(group.hashCode(), size()));
+  private Queue queueSelectedByProxy(String group) {
+    return queueAt(
+        new TreeMap<>(queuesByMaster), Hashing.consistentHash(group.hashCode(), queueCount()));
   }
 
-  private int size() {
-    return queues.values().stream().mapToInt(Integer::intValue).sum();
+  private int queueCount() {
+    return queuesByMaster.values().stream().mapToInt(Integer::intValue).sum();
   }
 
   private record Queue(String master, int number) {}
@@ -81,8 +85,8 @@ public record QueueLayout(Map<String, Integer> queues, boolean local) {
   /** The stored form: {@code broker-a:8;broker-b:8}, after {@code local;} for local proxies. */
   @Override
   public String toString() {
-    return queues.entrySet().stream()
+    return queuesByMaster.entrySet().stream()
         .map(each -> each.getKey() + ":" + each.getValue())
-        .collect(Collectors.joining(";", local ? LOCAL : "", ""));
+        .collect(Collectors.joining(";", localProxies ? LOCAL_PREFIX : "", ""));
   }
 }

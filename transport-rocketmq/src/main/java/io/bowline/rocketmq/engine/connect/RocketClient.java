@@ -35,17 +35,17 @@ public final class RocketClient {
   private static final Logger log = LoggerFactory.getLogger(RocketClient.class);
 
   /** A topic that does not exist, requested only to see whether a proxy answers. */
-  private static final String NO_TOPIC = "bowline-is-anybody-there";
+  private static final String PROBE_TOPIC = "bowline-is-anybody-there";
 
-  private static final Duration POLL = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private final RocketSettings settings;
-  private final ClientServiceProvider client = loaded();
+  private final ClientServiceProvider serviceProvider = loadServiceProvider();
   private final Workers workers = new Workers();
   private final ProxyAddress accessPoint;
   private final Login login;
-  private final ProxyConnections sending;
-  private final SharedConnections consuming;
+  private final ProxyConnections sendingConnections;
+  private final SharedConnections consumingConnections;
   private final ProxyCalls calls;
 
   public RocketClient(RocketSettings settings) {
@@ -53,13 +53,13 @@ public final class RocketClient {
     accessPoint = new ProxyAddress(new Endpoints(settings.endpoints()));
     login = new Login(settings, workers);
     Channels channels = new Channels(settings, workers);
-    sending = new ProxyConnections(channels);
-    consuming = new SharedConnections(channels);
-    calls = new ProxyCalls(settings, login, sending);
+    sendingConnections = new ProxyConnections(channels);
+    consumingConnections = new SharedConnections(channels);
+    calls = new ProxyCalls(settings, login, sendingConnections);
   }
 
   /** The client loads its own classes by the thread's context class loader, which may be any. */
-  private static ClientServiceProvider loaded() {
+  private static ClientServiceProvider loadServiceProvider() {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
     thread.setContextClassLoader(RocketClient.class.getClassLoader());
@@ -71,7 +71,7 @@ public final class RocketClient {
   }
 
   public ClientServiceProvider provider() {
-    return client;
+    return serviceProvider;
   }
 
   public RocketSettings settings() {
@@ -91,23 +91,25 @@ public final class RocketClient {
     return calls;
   }
 
-  public SharedConnections consuming() {
-    return consuming;
+  public SharedConnections consumingConnections() {
+    return consumingConnections;
   }
 
   /** A topic or a group in a request. */
-  public static Resource resource(RocketSettings settings, String name) {
+  public static Resource toResource(RocketSettings settings, String name) {
     return Resource.newBuilder().setResourceNamespace(settings.namespace()).setName(name).build();
   }
 
   /** What every client says about itself when it registers. */
-  public Settings.Builder announcement(ClientType type) {
+  public Settings.Builder newClientSettings(ClientType type) {
     Settings.Builder announced =
         Settings.newBuilder()
             .setClientType(type)
             .setAccessPoint(accessPoint.endpoints.toProtobuf())
             .setUserAgent(UserAgent.INSTANCE.toProtoBuf());
-    announced.getRequestTimeoutBuilder().setSeconds(RocketSettings.CONSUMER_REQUEST.toSeconds());
+    announced
+        .getRequestTimeoutBuilder()
+        .setSeconds(RocketSettings.CONSUMER_REQUEST_TIMEOUT.toSeconds());
     return announced;
   }
 
@@ -117,32 +119,32 @@ public final class RocketClient {
    * @throws TransportException UNKNOWN if none does, REFUSED if it rejects the credentials, or its
    *     certificate is not valid
    */
-  public void reach() {
+  public void requireReachable() {
     if (settings.verifiesCertificates()) {
-      settings.address().hosts(RocketSettings.DEFAULT_PORT).forEach(this::demandProof);
+      settings.address().hosts(RocketSettings.DEFAULT_PORT).forEach(this::verifyCertificate);
     }
     try {
-      askAnything();
+      probeProxy();
     } catch (TransportException e) {
-      Throwable cause = RocketVerdicts.unwrapped(e.getCause() == null ? e : e.getCause());
+      Throwable cause = RocketVerdicts.unwrap(e.getCause() == null ? e : e.getCause());
       if (cause instanceof LinkageError unfit) {
-        throw ClientJar.unfit(unfit);
+        throw ClientJar.incompatibleJarFailure(unfit);
       }
       if (RocketVerdicts.isLoginRefused(cause)) {
         throw new TransportException(
             Verdict.REFUSED,
             "RocketMQ at %s does not accept these credentials: %s"
-                .formatted(settings.endpoints(), RocketVerdicts.described(cause)),
+                .formatted(settings.endpoints(), RocketVerdicts.describe(cause)),
             cause);
       }
-      if (!RocketVerdicts.isAnswer(cause)) {
+      if (!RocketVerdicts.isAnswerFromProxy(cause)) {
         throw new TransportException(
             Verdict.UNKNOWN,
             "No RocketMQ proxy answered at %s within %s (%s, TLS %s); the address must name the"
                     .formatted(
                         settings.endpoints(),
-                        Durations.words(settings.connectTimeout()),
-                        RocketVerdicts.described(cause),
+                        Durations.format(settings.connectTimeout()),
+                        RocketVerdicts.describe(cause),
                         settings.sslEnabled() ? "on: ssl=false turns it off" : "off")
                 + " gRPC port of a proxy, 8081 by default",
             e);
@@ -153,40 +155,40 @@ public final class RocketClient {
   /**
    * ACL 1.0 denies the probe topic to a user with few rights, but a heartbeat only to wrong keys.
    */
-  private void askAnything() {
+  private void probeProxy() {
     try {
-      exists(NO_TOPIC);
+      topicExists(PROBE_TOPIC);
     } catch (TransportException e) {
       if (e.getCause() == null || !RocketVerdicts.isDenied(e.getCause())) {
         throw e;
       }
       HeartbeatRequest request =
           HeartbeatRequest.newBuilder().setClientType(ClientType.PRODUCER).build();
-      await(
+      awaitRequest(
           "checking the credentials",
           () -> calls.call(accessPoint, Rpc.HEARTBEAT, request, settings.lookupTimeout()));
     }
   }
 
   /** Verifies a proxy's certificate. Ignores hosts that do not answer, since another one may. */
-  private void demandProof(String host) {
+  private void verifyCertificate(String host) {
     CertificateCheck proof =
         new CertificateCheck(
             KeyStoreFile.trusting(settings.trustStore()), settings.connectTimeout());
     Runnable handshake =
         () -> {
           try {
-            proof.demand(host);
+            proof.verify(host);
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }
         };
     try {
-      await(
+      awaitRequest(
           "asking " + host + " for its certificate",
-          () -> CompletableFuture.runAsync(handshake, workers.blocking));
+          () -> CompletableFuture.runAsync(handshake, workers.blockingExecutor));
     } catch (TransportException e) {
-      Throwable cause = RocketVerdicts.unwrapped(e.getCause() == null ? e : e.getCause());
+      Throwable cause = RocketVerdicts.unwrap(e.getCause() == null ? e : e.getCause());
       if (cause instanceof TransportException refused) {
         throw refused;
       }
@@ -195,30 +197,30 @@ public final class RocketClient {
   }
 
   /** Asks a proxy for the masters of a topic. */
-  public CompletableFuture<Route> route(String topic) {
-    return route(topic, settings.namespace());
+  public CompletableFuture<Route> fetchRoute(String topic) {
+    return fetchRoute(topic, settings.namespace());
   }
 
-  private CompletableFuture<Route> route(String topic, String namespace) {
+  private CompletableFuture<Route> fetchRoute(String topic, String namespace) {
     QueryRouteRequest request =
         QueryRouteRequest.newBuilder()
             .setTopic(Resource.newBuilder().setResourceNamespace(namespace).setName(topic))
             .setEndpoints(accessPoint.endpoints.toProtobuf())
             .build();
     return calls
-        .in(namespace)
-        .call(accessPoint, Rpc.ROUTE, request, settings.lookupTimeout())
+        .inNamespace(namespace)
+        .call(accessPoint, Rpc.QUERY_ROUTE, request, settings.lookupTimeout())
         .thenApply(answers -> Route.of(answers.get(0).getMessageQueuesList()));
   }
 
-  /** Whether a topic exists. Throws as {@link #await}. */
-  public boolean exists(String topic) {
-    return exists(topic, settings.namespace());
+  /** Whether a topic exists. Throws as {@link #awaitRequest}. */
+  public boolean topicExists(String topic) {
+    return topicExists(topic, settings.namespace());
   }
 
-  boolean exists(String topic, String namespace) {
+  boolean topicExists(String topic, String namespace) {
     try {
-      await("asking for topic " + topic, () -> route(topic, namespace));
+      awaitRequest("asking for topic " + topic, () -> fetchRoute(topic, namespace));
       return true;
     } catch (TransportException e) {
       if (e.getCause() != null && RocketVerdicts.isNotFound(e.getCause())) {
@@ -233,37 +235,37 @@ public final class RocketClient {
    *
    * @throws TransportException with the verdict for its failure
    */
-  public <T> T await(String what, Supplier<CompletableFuture<T>> request) {
+  public <T> T awaitRequest(String operation, Supplier<CompletableFuture<T>> request) {
     long end = System.nanoTime() + settings.connectTimeout().toNanos();
     while (true) {
       try {
         return request.get().get(end - System.nanoTime(), TimeUnit.NANOSECONDS);
       } catch (ExecutionException e) {
-        if (!RocketVerdicts.isDeadline(e) || System.nanoTime() - end >= 0) {
-          throw failed(what, e);
+        if (!RocketVerdicts.isDeadlineExceeded(e) || System.nanoTime() - end >= 0) {
+          throw requestFailure(operation, e);
         }
-        log.debug("No answer yet when {}, retrying", what, e);
+        log.debug("No answer yet when {}, retrying", operation, e);
       } catch (TimeoutException e) {
-        throw failed(what, e);
+        throw requestFailure(operation, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw failed(what, e);
+        throw requestFailure(operation, e);
       }
     }
   }
 
-  private TransportException failed(String what, Throwable cause) {
+  private TransportException requestFailure(String what, Throwable cause) {
     return new TransportException(
-        RocketVerdicts.of(cause, false),
+        RocketVerdicts.verdictOf(cause, false),
         "RocketMQ at %s: %s failed: %s"
-            .formatted(settings.endpoints(), what, RocketVerdicts.described(cause)),
+            .formatted(settings.endpoints(), what, RocketVerdicts.describe(cause)),
         cause);
   }
 
   /** Waits a moment, before something that has no signal is asked for again. */
-  public static void pause() {
+  public static void pauseBeforeRetry() {
     try {
-      Threads.pause(Machine.REAL, POLL);
+      Threads.pause(Machine.REAL, POLL_INTERVAL);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting for RocketMQ", e);
@@ -272,6 +274,6 @@ public final class RocketClient {
 
   /** Ends sends and look-ups. The connections of members close with their last member. */
   public void close() {
-    sending.close();
+    sendingConnections.close();
   }
 }

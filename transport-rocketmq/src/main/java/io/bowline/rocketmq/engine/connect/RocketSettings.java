@@ -28,11 +28,12 @@ public final class RocketSettings {
   public static final int MAX_BATCH = 32;
 
   /** The time for a request of a member, besides its long polling; proxies require 5 s. */
-  public static final Duration CONSUMER_REQUEST = Duration.ofSeconds(5);
+  public static final Duration CONSUMER_REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
   private static final int CONFIRM_TIMEOUTS_PER_REQUEST = 10;
-  private static final Duration LONGEST_LEASE = Duration.ofHours(12);
-  private static final List<String> LOOPBACK = List.of("127.0.0.1", "localhost", "[::1]", "::1");
+  private static final Duration MAX_INVISIBLE_TIME = Duration.ofHours(12);
+  private static final List<String> LOOPBACK_HOSTS =
+      List.of("127.0.0.1", "localhost", "[::1]", "::1");
 
   /** Each option with its default; the documentation explains them. */
   private static final Map<String, String> DEFAULTS =
@@ -54,41 +55,43 @@ public final class RocketSettings {
           Map.entry("ssl.trust.store.type", "PKCS12"));
 
   private final TransportConfig config;
-  private final int lanes;
-  private final int queues;
-  private final int receivers;
-  private final Duration invisible;
-  private final Duration await;
+  private final int defaultLanes;
+  private final int queuesPerBroker;
+  private final int receivesPerMaster;
+  private final Duration invisibleTime;
+  private final Duration longPollTimeout;
   private final Duration masterWait;
   private final String endpoints;
-  private final boolean ssl;
-  private final boolean verified;
+  private final boolean sslEnabled;
+  private final boolean verifiesCertificates;
 
   private RocketSettings(TransportConfig config) {
     this.config = config;
-    lanes = number("lanes", TopicSpec.MAX_LANES);
-    queues = number("queues", TopicSpec.MAX_LANES);
-    receivers = number("receivers", 64);
-    invisible = duration("invisible", LONGEST_LEASE);
-    await = duration("await", Duration.ofSeconds(20));
-    masterWait = duration("master.wait", Duration.ofDays(365));
+    defaultLanes = intOption("lanes", TopicSpec.MAX_LANES);
+    queuesPerBroker = intOption("queues", TopicSpec.MAX_LANES);
+    receivesPerMaster = intOption("receivers", 64);
+    invisibleTime = durationOption("invisible", MAX_INVISIBLE_TIME);
+    longPollTimeout = durationOption("await", Duration.ofSeconds(20));
+    masterWait = durationOption("master.wait", Duration.ofDays(365));
     endpoints = String.join(";", config.address().hosts(DEFAULT_PORT));
-    ssl = ssl();
-    verified = ssl && choice("ssl.verify", "true", "false").equals("true");
-    if (!verified && trustStore() != null) {
-      throw refused("RocketMQ option 'ssl.trust.store' needs ssl=true and ssl.verify=true");
+    sslEnabled = shouldUseTls();
+    verifiesCertificates = sslEnabled && choiceOption("ssl.verify", "true", "false").equals("true");
+    if (!verifiesCertificates && trustStore() != null) {
+      throw invalidOptionFailure(
+          "RocketMQ option 'ssl.trust.store' needs ssl=true and ssl.verify=true");
     }
     if (config.address().user().isPresent() && config.address().password().isEmpty()) {
-      throw refused(
+      throw invalidOptionFailure(
           "The address names an access key and no secret; expected rocketmq://key:secret@host");
     }
-    if (config.credentials().isPresent() && text("token").isPresent()) {
-      throw refused(
+    if (config.credentials().isPresent() && textOption("token").isPresent()) {
+      throw invalidOptionFailure(
           "RocketMQ option 'token' cannot be combined with supplied credentials: supply it by"
               + " Credentials.token");
     }
-    if (config.address().user().isEmpty() && text("token").isPresent()) {
-      throw refused("RocketMQ option 'token' needs an access key and a secret in the address");
+    if (config.address().user().isEmpty() && textOption("token").isPresent()) {
+      throw invalidOptionFailure(
+          "RocketMQ option 'token' needs an access key and a secret in the address");
     }
   }
 
@@ -100,14 +103,14 @@ public final class RocketSettings {
   public static RocketSettings of(TransportConfig config) {
     for (String name : config.properties().keySet()) {
       if (!DEFAULTS.containsKey(name)) {
-        throw refused(
+        throw invalidOptionFailure(
             "RocketMQ option '"
                 + name
                 + "' is not known; known are "
                 + new TreeSet<>(DEFAULTS.keySet()));
       }
     }
-    return new RocketSettings(config.properties(TypedText.values(config.properties())));
+    return new RocketSettings(config.properties(TypedText.cleanValues(config.properties())));
   }
 
   /** The proxies in the client's format: {@code host:port;host:port}. */
@@ -120,62 +123,62 @@ public final class RocketSettings {
   }
 
   /** The name servers as {@code host:port;host:port}, if configured; the admin needs them. */
-  public Optional<String> namesrv() {
-    return text("namesrv").map(servers -> servers.replace(',', ';'));
+  public Optional<String> nameServers() {
+    return textOption("namesrv").map(servers -> servers.replace(',', ';'));
   }
 
   /** The cluster in which topics are created; only needed if there are several. */
   public Optional<String> cluster() {
-    return text("cluster");
+    return textOption("cluster");
   }
 
   public String namespace() {
-    return text("namespace").orElse("");
+    return textOption("namespace").orElse("");
   }
 
   /** The number of lanes of topics without a record. */
-  public int lanes() {
-    return lanes;
+  public int defaultLanes() {
+    return defaultLanes;
   }
 
   /** How many queues a new topic gets on each broker. */
-  public int queues() {
-    return queues;
+  public int queuesPerBroker() {
+    return queuesPerBroker;
   }
 
   /** How many receives a subscription may have open at each master. */
-  public int receivers() {
-    return receivers;
+  public int receivesPerMaster() {
+    return receivesPerMaster;
   }
 
   /** How long a received message is invisible to other members without a renewal. */
-  public Duration invisible() {
-    return invisible;
+  public Duration invisibleTime() {
+    return invisibleTime;
   }
 
   /** How long one receive waits for a first message. */
-  public Duration await() {
-    return await;
+  public Duration longPollTimeout() {
+    return longPollTimeout;
   }
 
   public boolean sslEnabled() {
-    return ssl;
+    return sslEnabled;
   }
 
   /** Whether the certificate of a proxy is verified. */
   public boolean verifiesCertificates() {
-    return verified;
+    return verifiesCertificates;
   }
 
   /** The authorities for the proxies' certificates; null for those of the JVM. */
   @Nullable KeyStoreFile trustStore() {
     String name = "ssl.trust.store";
-    String password = text(name + ".password").orElse("");
-    return text(name)
+    String password = textOption(name + ".password").orElse("");
+    return textOption(name)
         .map(
             file ->
                 new KeyStoreFile(
-                    name, file, choice(name + ".type", "PKCS12", "JKS", "PEM"), password))
+                    name, file, choiceOption(name + ".type", "PKCS12", "JKS", "PEM"), password))
         .orElse(null);
   }
 
@@ -184,7 +187,7 @@ public final class RocketSettings {
     return address()
         .user()
         .map(user -> Credentials.of(user, address().password().orElse("")))
-        .map(keys -> text("token").map(keys::token).orElse(keys));
+        .map(keys -> textOption("token").map(keys::token).orElse(keys));
   }
 
   Optional<Supplier<Credentials>> suppliedCredentials() {
@@ -198,15 +201,15 @@ public final class RocketSettings {
 
   /** The time for a request that shares its connection with sends, and may wait behind them. */
   public Duration lookupTimeout() {
-    return Collections.max(List.of(CONSUMER_REQUEST, config.confirmTimeout()));
+    return Collections.max(List.of(CONSUMER_REQUEST_TIMEOUT, config.confirmTimeout()));
   }
 
   /** Describes the use of TLS, for the log. */
-  public String tls() {
-    if (!ssl) {
+  public String describeTls() {
+    if (!sslEnabled) {
       return "off";
     }
-    return verified ? "on" : "on, certificates not verified";
+    return verifiesCertificates ? "on" : "on, certificates not verified";
   }
 
   public BrokerEvents events() {
@@ -229,58 +232,59 @@ public final class RocketSettings {
     return config.confirmTimeout().multipliedBy(CONFIRM_TIMEOUTS_PER_REQUEST);
   }
 
-  private Optional<String> text(String option) {
+  private Optional<String> textOption(String option) {
     String value = config.properties().getOrDefault(option, DEFAULTS.get(option));
     return Optional.ofNullable(value).map(String::strip).filter(given -> !given.isEmpty());
   }
 
-  private int number(String option, int most) {
-    String value = text(option).orElse("");
+  private int intOption(String option, int most) {
+    String value = textOption(option).orElse("");
     if (value.matches("\\d{1,9}")) {
       int number = Integer.parseInt(value);
       if (number >= 1 && number <= most) {
         return number;
       }
     }
-    throw refused(
+    throw invalidOptionFailure(
         "RocketMQ option '" + option + "' must be 1 to " + most + ", but it was '" + value + "'");
   }
 
-  private Duration duration(String option, Duration most) {
-    String value = text(option).orElse("");
+  private Duration durationOption(String option, Duration most) {
+    String value = textOption(option).orElse("");
     Duration given = Durations.parse(value).orElse(null);
     if (given != null && given.compareTo(most) <= 0) {
       return given;
     }
-    throw refused(
+    throw invalidOptionFailure(
         "RocketMQ option '%s' must be a time such as 500ms, 30s or 2m, at most %ds, but it was '%s'"
             .formatted(option, most.toSeconds(), value));
   }
 
   /** The client's default is TLS, except for loopback addresses. */
-  private boolean ssl() {
-    return switch (choice("ssl", "true", "false", "auto")) {
+  private boolean shouldUseTls() {
+    return switch (choiceOption("ssl", "true", "false", "auto")) {
       case "true" -> true;
       case "false" -> false;
-      default -> !config.address().hosts(DEFAULT_PORT).stream().allMatch(RocketSettings::local);
+      default ->
+          !config.address().hosts(DEFAULT_PORT).stream().allMatch(RocketSettings::isLoopback);
     };
   }
 
-  private String choice(String option, String... choices) {
-    String value = text(option).orElse("");
+  private String choiceOption(String option, String... choices) {
+    String value = textOption(option).orElse("");
     if (!List.of(choices).contains(value)) {
-      throw refused(
+      throw invalidOptionFailure(
           "RocketMQ option '%s' is one of %s, but it was '%s'"
               .formatted(option, List.of(choices), value));
     }
     return value;
   }
 
-  private static boolean local(String hostAndPort) {
-    return LOOPBACK.contains(hostAndPort.substring(0, hostAndPort.lastIndexOf(':')));
+  private static boolean isLoopback(String hostAndPort) {
+    return LOOPBACK_HOSTS.contains(hostAndPort.substring(0, hostAndPort.lastIndexOf(':')));
   }
 
-  private static TransportException refused(String message) {
+  private static TransportException invalidOptionFailure(String message) {
     return new TransportException(Verdict.REFUSED, message);
   }
 }

@@ -45,7 +45,8 @@ public final class RocketVerdicts {
    * Matches a proxy's refusal of a message that does not fit its topic's type. It comes before
    * anything is stored.
    */
-  private static final Pattern WANTED_TYPE = Pattern.compile("the expected type is (NORMAL|FIFO),");
+  private static final Pattern EXPECTED_TYPE_PATTERN =
+      Pattern.compile("the expected type is (NORMAL|FIFO),");
 
   private static final Set<Code> MESSAGE_FAULTS =
       Set.of(
@@ -65,22 +66,22 @@ public final class RocketVerdicts {
    * @param topicSeen whether the topic is known to have existed: then "not found" means that its
    *     brokers are unavailable, since a restarted broker needs seconds to report its topics again
    */
-  public static Verdict of(Throwable failure, boolean topicSeen) {
-    Throwable cause = unwrapped(failure);
+  public static Verdict verdictOf(Throwable failure, boolean topicSeen) {
+    Throwable cause = unwrap(failure);
     if (cause instanceof TransportException ours) {
       return ours.verdict();
     }
-    if (isOfMessage(cause) || isDenied(cause)) {
+    if (isMessageFault(cause) || isDenied(cause)) {
       return Verdict.REFUSED;
     }
     // Client and proxy disagree for a while after the type of a topic was changed.
-    if (cause instanceof TooManyRequestsException || wantedType(cause).find()) {
+    if (cause instanceof TooManyRequestsException || matchExpectedType(cause).find()) {
       return Verdict.NOT_STORED;
     }
-    if (cause instanceof NotFoundException || speaksOfNoTopic(cause)) {
+    if (cause instanceof NotFoundException || isTopicTypeUnspecified(cause)) {
       return topicSeen ? Verdict.NOT_STORED : Verdict.REFUSED;
     }
-    if (cause instanceof ForbiddenException && says(cause, "no writable queue")) {
+    if (cause instanceof ForbiddenException && messageContains(cause, "no writable queue")) {
       return Verdict.NOT_STORED;
     }
     if (cause instanceof ClientException) {
@@ -93,10 +94,10 @@ public final class RocketVerdicts {
    * Whether a message was refused for a fault of its own. The proxy has no code for a message that
    * passes its own limits and exceeds the broker's.
    */
-  public static boolean isOfMessage(Throwable failure) {
-    Throwable cause = unwrapped(failure);
+  public static boolean isMessageFault(Throwable failure) {
+    Throwable cause = unwrap(failure);
     if (cause instanceof InternalErrorException) {
-      return says(cause, "the message is illegal, maybe msg body or properties length");
+      return messageContains(cause, "the message is illegal, maybe msg body or properties length");
     }
     return cause instanceof ClientException
         && MESSAGE_FAULTS.stream().anyMatch(code -> hasCode(cause, code));
@@ -106,20 +107,21 @@ public final class RocketVerdicts {
    * A proxy cannot report the type of a topic whose brokers are unavailable; topics of Bowline have
    * one.
    */
-  private static boolean speaksOfNoTopic(Throwable cause) {
-    return cause instanceof BadRequestException && says(cause, "expected type is UNSPECIFIED");
+  private static boolean isTopicTypeUnspecified(Throwable cause) {
+    return cause instanceof BadRequestException
+        && messageContains(cause, "expected type is UNSPECIFIED");
   }
 
-  private static boolean says(Throwable cause, String words) {
+  private static boolean messageContains(Throwable cause, String words) {
     return String.valueOf(cause.getMessage()).contains(words);
   }
 
   /** Whether a proxy answered, with any result. */
-  public static boolean isAnswer(Throwable failure) {
-    Throwable cause = unwrapped(failure);
+  public static boolean isAnswerFromProxy(Throwable failure) {
+    Throwable cause = unwrap(failure);
     return (cause instanceof ClientException && cause.getClass() != ClientException.class)
         || isDenied(cause)
-        || isTooBusy(cause);
+        || isThrottled(cause);
   }
 
   /**
@@ -127,11 +129,11 @@ public final class RocketVerdicts {
    * large, and for requests in flight on a connection that a server ends, so that status does not
    * prove that nothing was stored.
    */
-  public static boolean isTooBusy(Throwable failure) {
-    Throwable cause = unwrapped(failure);
+  public static boolean isThrottled(Throwable failure) {
+    Throwable cause = unwrap(failure);
     return cause instanceof TooManyRequestsException
         || (hasStatus(cause, Status.Code.RESOURCE_EXHAUSTED)
-            && !says(cause, "exceeds maximum size"));
+            && !messageContains(cause, "exceeds maximum size"));
   }
 
   /**
@@ -144,18 +146,18 @@ public final class RocketVerdicts {
   }
 
   private static boolean hasStatus(Throwable failure, Status.Code code) {
-    return unwrapped(failure) instanceof StatusRuntimeException status
+    return unwrap(failure) instanceof StatusRuntimeException status
         && status.getStatus().getCode() == code;
   }
 
   /** Whether the proxy did not find a topic. */
   public static boolean isNotFound(Throwable failure) {
-    return unwrapped(failure) instanceof NotFoundException;
+    return unwrap(failure) instanceof NotFoundException;
   }
 
   /** Whether the proxy did not find the group; it has no code for that. */
   public static boolean isGroupMissing(Throwable failure) {
-    String text = String.valueOf(unwrapped(failure).getMessage());
+    String text = String.valueOf(unwrap(failure).getMessage());
     return (text.contains("subscription group") && text.contains("does not exist"))
         || text.contains("group not found")
         || isUnregistered(failure);
@@ -166,25 +168,26 @@ public final class RocketVerdicts {
    * requests fail on the missing entry, with a text that depends on its JVM.
    */
   public static boolean isUnregistered(Throwable failure) {
-    Throwable cause = unwrapped(failure);
+    Throwable cause = unwrap(failure);
     return hasCode(cause, Code.UNRECOGNIZED_CLIENT_TYPE)
-        || says(cause, "\"settings\" is null")
-        || (cause instanceof InternalErrorException && says(cause, "NullPointerException"));
+        || messageContains(cause, "\"settings\" is null")
+        || (cause instanceof InternalErrorException
+            && messageContains(cause, "NullPointerException"));
   }
 
   /** Whether a request of a member may succeed after a reconnect, or with renewed credentials. */
-  public static boolean isOfConnection(Throwable failure) {
-    return isCut(failure)
-        || isDeadline(failure)
+  public static boolean isConnectionFailure(Throwable failure) {
+    return isUnavailable(failure)
+        || isDeadlineExceeded(failure)
         || isUnregistered(failure)
         || isLoginRefused(failure);
   }
 
   /** Whether the credentials may be wrong, rather than known to lack a permission. */
   public static boolean isLoginRefused(Throwable failure) {
-    Throwable cause = unwrapped(failure);
+    Throwable cause = unwrap(failure);
     return (cause instanceof UnauthorizedException || isDenied(cause))
-        && !says(cause, "permission");
+        && !messageContains(cause, "permission");
   }
 
   /**
@@ -197,21 +200,21 @@ public final class RocketVerdicts {
             && !isUnregistered(cause))
         || cause instanceof UnauthorizedException
         || isDenied(cause)
-        || (cause instanceof ForbiddenException && !says(cause, "no readable queue"));
+        || (cause instanceof ForbiddenException && !messageContains(cause, "no readable queue"));
   }
 
   /** The client has the code of an answer only in the text of its exception. */
   private static boolean hasCode(Throwable cause, Code code) {
-    return says(cause, "response-code=" + code.getNumber());
+    return messageContains(cause, "response-code=" + code.getNumber());
   }
 
   /** Whether a request timed out. */
-  static boolean isDeadline(Throwable failure) {
+  static boolean isDeadlineExceeded(Throwable failure) {
     return hasStatus(failure, Status.Code.DEADLINE_EXCEEDED);
   }
 
   /** Whether there was no connection, or it broke. */
-  public static boolean isCut(Throwable failure) {
+  public static boolean isUnavailable(Throwable failure) {
     return hasStatus(failure, Status.Code.UNAVAILABLE);
   }
 
@@ -221,13 +224,13 @@ public final class RocketVerdicts {
    * gets the reason for which its connection broke, which is a different one.
    */
   private static boolean wasNeverSent(Throwable cause) {
-    return isCut(cause)
+    return isUnavailable(cause)
         && (Causes.include(
                 cause,
                 ConnectException.class,
                 NoRouteToHostException.class,
                 UnknownHostException.class)
-            || provesNoTrust(cause));
+            || isCertificateRejected(cause));
   }
 
   /** The 4xx codes: the proxy or broker has read the request and refuses it. */
@@ -244,9 +247,9 @@ public final class RocketVerdicts {
   }
 
   /** The original failure, without the exceptions of futures and of the client around it. */
-  public static Throwable unwrapped(Throwable failure) {
+  public static Throwable unwrap(Throwable failure) {
     Throwable at = failure;
-    for (Throwable cause = at.getCause(); cause != null && wraps(at); cause = at.getCause()) {
+    for (Throwable cause = at.getCause(); cause != null && isWrapper(at); cause = at.getCause()) {
       at = cause;
     }
     return at;
@@ -256,7 +259,7 @@ public final class RocketVerdicts {
    * Whether this side rejected the certificate: then nothing was sent to that server. A TLS alert
    * of the other side proves nothing, because it may arrive after the first request.
    */
-  public static boolean provesNoTrust(Throwable failure) {
+  public static boolean isCertificateRejected(Throwable failure) {
     return Causes.include(
         failure,
         CertificateException.class,
@@ -264,17 +267,18 @@ public final class RocketVerdicts {
         CertPathValidatorException.class);
   }
 
-  private static boolean wraps(Throwable failure) {
+  private static boolean isWrapper(Throwable failure) {
     return failure instanceof CompletionException
         || failure instanceof ExecutionException
         || failure.getClass() == ClientException.class;
   }
 
   /** Adds the reason to a status of gRPC that would not help a person. */
-  static Status explained(Status status, ProxyAddress proxy) {
+  static Status withExplanation(Status status, ProxyAddress proxy) {
     Throwable cause = status.getCause();
-    if (cause != null && provesNoTrust(cause)) {
-      return status.withDescription("the proxy at " + proxy + " " + CertificateCheck.said(cause));
+    if (cause != null && isCertificateRejected(cause)) {
+      return status.withDescription(
+          "the proxy at " + proxy + " " + CertificateCheck.describeHandshakeFailure(cause));
     }
     return status.getCode() == Status.Code.PERMISSION_DENIED && status.getDescription() == null
         ? status.withDescription(
@@ -286,15 +290,15 @@ public final class RocketVerdicts {
    * Describes a failure by its class and its first line only, because the client's texts end with
    * links and stack traces.
    */
-  public static String described(Throwable failure) {
-    Throwable cause = unwrapped(failure);
+  public static String describe(Throwable failure) {
+    Throwable cause = unwrap(failure);
     String text = cause.getMessage() == null ? "" : ": " + cause.getMessage();
     int end = text.indexOf('\n');
     return cause.getClass().getSimpleName() + (end < 0 ? text : text.substring(0, end));
   }
 
   /** Finds the type of the topic, if a send was refused only because it did not fit that type. */
-  public static Matcher wantedType(Throwable failure) {
-    return WANTED_TYPE.matcher(String.valueOf(unwrapped(failure).getMessage()));
+  public static Matcher matchExpectedType(Throwable failure) {
+    return EXPECTED_TYPE_PATTERN.matcher(String.valueOf(unwrap(failure).getMessage()));
   }
 }

@@ -13,14 +13,15 @@ import java.util.Set;
 /**
  * The masters of a topic, as a proxy reports them. Immutable.
  *
- * @param proxies the proxy of each master, by the master's name
- * @param readable a queue of each master that can be read; a receive from it reads all its queues
+ * @param proxiesByMaster the proxy of each master, by the master's name
+ * @param readableQueues a queue of each master that can be read; a receive from it reads all its
+ *     queues
  * @param ordered false for a NORMAL topic, whose messages may go to any queue
  */
 public record Route(
-    Map<String, ProxyAddress> proxies,
-    Map<String, MessageQueue> readable,
-    QueueLayout writable,
+    Map<String, ProxyAddress> proxiesByMaster,
+    Map<String, MessageQueue> readableQueues,
+    QueueLayout writableQueues,
     boolean ordered) {
   private static final int MASTER_ID = 0;
 

@@ -26,44 +26,46 @@ import org.apache.rocketmq.shaded.io.grpc.MethodDescriptor;
 /**
  * A kind of request to a proxy.
  *
- * @param status finds the result of a request in its answers
+ * @param statusReader finds the result of a request in its answers
  * @param <Q> the request
  * @param <A> an answer
  */
-public record Rpc<Q, A>(MethodDescriptor<Q, A> method, Function<List<A>, Status> status) {
-  static final Rpc<QueryRouteRequest, QueryRouteResponse> ROUTE =
-      unary(MessagingServiceGrpc.getQueryRouteMethod(), QueryRouteResponse::getStatus);
+public record Rpc<Q, A>(MethodDescriptor<Q, A> method, Function<List<A>, Status> statusReader) {
+  static final Rpc<QueryRouteRequest, QueryRouteResponse> QUERY_ROUTE =
+      unaryRpc(MessagingServiceGrpc.getQueryRouteMethod(), QueryRouteResponse::getStatus);
   static final Rpc<HeartbeatRequest, HeartbeatResponse> HEARTBEAT =
-      unary(MessagingServiceGrpc.getHeartbeatMethod(), HeartbeatResponse::getStatus);
+      unaryRpc(MessagingServiceGrpc.getHeartbeatMethod(), HeartbeatResponse::getStatus);
   public static final Rpc<SendMessageRequest, SendMessageResponse> SEND =
-      unary(MessagingServiceGrpc.getSendMessageMethod(), Rpc::ofSend);
+      unaryRpc(MessagingServiceGrpc.getSendMessageMethod(), Rpc::statusOfSend);
   public static final Rpc<AckMessageRequest, AckMessageResponse> ACKNOWLEDGE =
-      unary(MessagingServiceGrpc.getAckMessageMethod(), AckMessageResponse::getStatus);
+      unaryRpc(MessagingServiceGrpc.getAckMessageMethod(), AckMessageResponse::getStatus);
   public static final Rpc<ChangeInvisibleDurationRequest, ChangeInvisibleDurationResponse>
       CHANGE_LEASE =
-          unary(
+          unaryRpc(
               MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
               ChangeInvisibleDurationResponse::getStatus);
   static final Rpc<NotifyClientTerminationRequest, NotifyClientTerminationResponse> LEAVE =
-      unary(
+      unaryRpc(
           MessagingServiceGrpc.getNotifyClientTerminationMethod(),
           NotifyClientTerminationResponse::getStatus);
 
   public static final Rpc<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
-      new Rpc<>(MessagingServiceGrpc.getReceiveMessageMethod(), Rpc::ofReceive);
+      new Rpc<>(MessagingServiceGrpc.getReceiveMessageMethod(), Rpc::statusOfReceive);
 
-  private static final Status MISSING =
+  private static final Status MISSING_STATUS =
       Status.newBuilder()
           .setCode(Code.INTERNAL_SERVER_ERROR)
           .setMessage("the proxy's answer has no result")
           .build();
 
-  private static <Q, A> Rpc<Q, A> unary(MethodDescriptor<Q, A> method, Function<A, Status> status) {
-    return new Rpc<>(method, answers -> answers.stream().findFirst().map(status).orElse(MISSING));
+  private static <Q, A> Rpc<Q, A> unaryRpc(
+      MethodDescriptor<Q, A> method, Function<A, Status> status) {
+    return new Rpc<>(
+        method, answers -> answers.stream().findFirst().map(status).orElse(MISSING_STATUS));
   }
 
   /** A send is confirmed only if both the request and its one message are OK. */
-  private static Status ofSend(SendMessageResponse answer) {
+  private static Status statusOfSend(SendMessageResponse answer) {
     Status status =
         answer.getEntriesList().stream()
             .map(SendResultEntry::getStatus)
@@ -71,13 +73,13 @@ public record Rpc<Q, A>(MethodDescriptor<Q, A> method, Function<List<A>, Status>
             .findFirst()
             .orElse(answer.getStatus());
     boolean empty = status.getCode() == Code.OK && answer.getEntriesCount() != 1;
-    return empty || status.getCode() == Code.MULTIPLE_RESULTS ? MISSING : status;
+    return empty || status.getCode() == Code.MULTIPLE_RESULTS ? MISSING_STATUS : status;
   }
 
-  private static Status ofReceive(List<ReceiveMessageResponse> answers) {
+  private static Status statusOfReceive(List<ReceiveMessageResponse> answers) {
     return answers.stream()
         .filter(ReceiveMessageResponse::hasStatus)
         .map(ReceiveMessageResponse::getStatus)
-        .reduce(MISSING, (earlier, later) -> later);
+        .reduce(MISSING_STATUS, (earlier, later) -> later);
   }
 }

@@ -13,26 +13,26 @@ public final class SharedConnections {
   static final int MEMBERS_PER_CONNECTION = 16;
 
   private final Channels channels;
-  private final Map<ProxyConnections, Integer> members = new LinkedHashMap<>();
+  private final Map<ProxyConnections, Integer> memberCounts = new LinkedHashMap<>();
 
   SharedConnections(Channels channels) {
     this.channels = channels;
   }
 
-  public synchronized ProxyConnections take() {
+  public synchronized ProxyConnections acquire() {
     ProxyConnections free =
-        members.entrySet().stream()
+        memberCounts.entrySet().stream()
             .filter(each -> each.getValue() < MEMBERS_PER_CONNECTION)
             .map(Map.Entry::getKey)
             .findFirst()
             .orElseGet(() -> new ProxyConnections(channels));
-    members.merge(free, 1, Integer::sum);
+    memberCounts.merge(free, 1, Integer::sum);
     return free;
   }
 
   public synchronized void release(ProxyConnections taken) {
-    if (members.merge(taken, -1, Integer::sum) == 0) {
-      members.remove(taken);
+    if (memberCounts.merge(taken, -1, Integer::sum) == 0) {
+      memberCounts.remove(taken);
       taken.close();
     }
   }

@@ -25,7 +25,7 @@ public final class WireMessages {
   private WireMessages() {}
 
   /** The request that stores one message under a new id. */
-  public static SendMessageRequest encoded(Message message, RocketSettings settings) {
+  public static SendMessageRequest toSendRequest(Message message, RocketSettings settings) {
     SystemProperties.Builder properties =
         SystemProperties.newBuilder()
             .addAllKeys(message.getKeys())
@@ -40,7 +40,7 @@ public final class WireMessages {
     SendMessageRequest.Builder request = SendMessageRequest.newBuilder();
     request
         .addMessagesBuilder()
-        .setTopic(RocketClient.resource(settings, message.getTopic()))
+        .setTopic(RocketClient.toResource(settings, message.getTopic()))
         .setSystemProperties(properties)
         .putAllUserProperties(message.getProperties())
         .setBody(ByteString.copyFrom(message.getBody()));
@@ -48,7 +48,8 @@ public final class WireMessages {
   }
 
   /** The messages in the answers to a receive from this queue. */
-  public static List<MessageView> decoded(List<ReceiveMessageResponse> answers, MessageQueue from) {
+  public static List<MessageView> decodeMessages(
+      List<ReceiveMessageResponse> answers, MessageQueue from) {
     MessageQueueImpl queue =
         new MessageQueueImpl(from.toBuilder().clearAcceptMessageTypes().build());
     return answers.stream()
@@ -57,13 +58,13 @@ public final class WireMessages {
         .toList();
   }
 
-  /** The proxy that delivered a {@linkplain #decoded decoded} message. */
-  public static ProxyAddress proxy(MessageView view) {
+  /** The proxy that delivered a {@linkplain #decodeMessages decoded} message. */
+  public static ProxyAddress deliveringProxy(MessageView view) {
     return new ProxyAddress(((MessageViewImpl) view).getEndpoints());
   }
 
   /** The receipt handle, which settles a message; empty if no proxy delivered it. */
-  public static String handle(MessageView view) {
+  public static String receiptHandle(MessageView view) {
     return view instanceof MessageViewImpl received ? received.getReceiptHandle() : "";
   }
 
@@ -72,11 +73,12 @@ public final class WireMessages {
   }
 
   /** Decompresses a body in any format of RocketMQ's producers. */
-  public static byte[] decompressed(byte[] body) throws IOException {
+  public static byte[] decompress(byte[] body) throws IOException {
     return Utilities.decompressBytes(body);
   }
 
-  public static org.apache.rocketmq.shaded.com.google.protobuf.Duration time(Duration span) {
+  public static org.apache.rocketmq.shaded.com.google.protobuf.Duration toProtoDuration(
+      Duration span) {
     return Durations.fromNanos(span.toNanos());
   }
 }

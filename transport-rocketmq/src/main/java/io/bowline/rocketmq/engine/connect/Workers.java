@@ -9,29 +9,30 @@ import java.util.concurrent.TimeUnit;
 
 /** The threads that all parts of a transport share. They end when they are idle. Thread-safe. */
 public final class Workers {
-  private static final Duration IDLE = Duration.ofSeconds(10);
+  private static final Duration THREAD_IDLE_TIMEOUT = Duration.ofSeconds(10);
 
   /** Runs the callbacks of answers and timers, which never wait. */
-  public final Executor callbacks =
-      Threads.pool(
+  public final Executor callbackExecutor =
+      Threads.newPool(
           "bowline-rocketmq-callback",
           Math.max(2, Runtime.getRuntime().availableProcessors()),
-          IDLE);
+          THREAD_IDLE_TIMEOUT);
 
   /**
    * Runs tasks that wait. Its threads are bounded by its users: each topic, group and watch has one
    * at a time.
    */
-  public final Executor blocking = Threads.pool("bowline-rocketmq-lookup", Integer.MAX_VALUE, IDLE);
+  public final Executor blockingExecutor =
+      Threads.newPool("bowline-rocketmq-lookup", Integer.MAX_VALUE, THREAD_IDLE_TIMEOUT);
 
   /** Runs a task that never waits, after a delay. */
-  public void after(Duration delay, Runnable task) {
-    CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, callbacks)
+  public void runAfter(Duration delay, Runnable task) {
+    CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, callbackExecutor)
         .execute(task);
   }
 
-  /** An executor that passes its tasks to {@link #blocking} after a delay. */
-  public Executor blockingAfter(long nanos) {
-    return CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, blocking);
+  /** An executor that passes its tasks to {@link #blockingExecutor} after a delay. */
+  public Executor delayedBlockingExecutor(long nanos) {
+    return CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, blockingExecutor);
   }
 }

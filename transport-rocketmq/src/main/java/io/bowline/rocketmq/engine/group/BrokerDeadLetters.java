@@ -29,7 +29,7 @@ final class BrokerDeadLetters {
   private final GroupNews news;
 
   /** For each queue, the offset of the first message that was not looked at. */
-  private final Map<String, Long> unseen = new HashMap<>();
+  private final Map<String, Long> nextOffsetsByQueue = new HashMap<>();
 
   private boolean started;
 
@@ -46,14 +46,14 @@ final class BrokerDeadLetters {
    *
    * @return whether there may be more
    */
-  boolean check() throws Exception {
+  boolean checkForNewLetters() throws Exception {
     boolean more = false;
     String name = MixAll.getDLQTopic(topics.group());
-    for (GroupQueue queue : GroupQueue.of(topics.admin(), name, topics.group())) {
+    for (GroupQueue queue : GroupQueue.findAll(topics.admin(), name, topics.group())) {
       if (started) {
         more |= reportNew(queue);
       } else {
-        unseen.put(queue.toString(), queue.read(0, 1).end());
+        nextOffsetsByQueue.put(queue.toString(), queue.read(0, 1).endOffset());
       }
     }
     started = true;
@@ -61,25 +61,27 @@ final class BrokerDeadLetters {
   }
 
   private boolean reportNew(GroupQueue queue) throws Exception {
-    long next = unseen.getOrDefault(queue.toString(), 0L);
+    long next = nextOffsetsByQueue.getOrDefault(queue.toString(), 0L);
     Page page = queue.read(next, RocketSettings.MAX_BATCH);
     List<MessageExt> found = page.messages();
-    found.stream().filter(topics::includes).forEach(each -> news.missed(loss(queue, each)));
-    boolean outside = next < page.first() || next > page.end();
-    unseen.put(queue.toString(), outside ? page.first() : next + found.size());
+    found.stream()
+        .filter(topics::isFromThisTopic)
+        .forEach(each -> news.addLoss(toLoss(queue, each)));
+    boolean outside = next < page.firstOffset() || next > page.endOffset();
+    nextOffsetsByQueue.put(queue.toString(), outside ? page.firstOffset() : next + found.size());
     return !found.isEmpty();
   }
 
-  private Loss loss(GroupQueue queue, MessageExt message) {
-    MessagePosition place = StoredMessages.place(queue, message);
+  private Loss toLoss(GroupQueue queue, MessageExt message) {
+    MessagePosition place = StoredMessages.positionOf(queue, message);
     return new Loss(
-        messages.read(StoredMessages.content(message), place, 1, member.topic()).lane(),
+        messages.toDelivery(StoredMessages.toContent(message), place, 1, member.topic()).lane(),
         Cause.DELIVERY_LIMIT,
-        QueueLosses.incident(place.queue(), place.offset()),
+        QueueLosses.computeIncidentId(place.queue(), place.offset()),
         1,
         ("The broker moved a message to its own dead letters after the group's retry limit: %s."
                 + " Read it with a plain consumer of that topic in another group. Raise the group's"
                 + " retryMaxTimes to %d")
-            .formatted(place, GroupSetup.NEVER_TO_DLQ));
+            .formatted(place, GroupSetup.UNREACHABLE_RETRY_LIMIT));
   }
 }

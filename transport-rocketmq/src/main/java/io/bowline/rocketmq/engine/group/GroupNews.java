@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * of the member back. Thread-safe.
  */
 public final class GroupNews {
-  private final Runnable wake;
+  private final Runnable wakePollingThread;
 
   /**
    * The losses that the polling thread has yet to report. Bounded, since the watch makes no check
@@ -23,20 +23,20 @@ public final class GroupNews {
    */
   private final Queue<Loss> losses = new ConcurrentLinkedQueue<>();
 
-  private final CountDownLatch closing = new CountDownLatch(1);
-  private volatile RetryBatch retries = new RetryBatch(List.of());
-  private boolean locking;
+  private final CountDownLatch closedLatch = new CountDownLatch(1);
+  private volatile RetryBatch retryBatch = new RetryBatch(List.of());
+  private boolean queueLockInUse;
 
   /**
    * Starts without retries and losses.
    *
-   * @param wake ends a wait of the polling thread
+   * @param wakePollingThread ends a wait of the polling thread
    */
-  public GroupNews(Runnable wake) {
-    this.wake = wake;
+  public GroupNews(Runnable wakePollingThread) {
+    this.wakePollingThread = wakePollingThread;
   }
 
-  void missed(Loss loss) {
+  void addLoss(Loss loss) {
     losses.add(loss);
   }
 
@@ -52,40 +52,40 @@ public final class GroupNews {
    * Passes a batch of retries to the polling thread, in place of the previous one, which is
    * settled.
    */
-  synchronized void offer(RetryBatch batch) {
-    retries = batch;
+  synchronized void offerRetries(RetryBatch batch) {
+    retryBatch = batch;
     if (isClosed()) {
       batch.abandon();
     }
-    wake.run();
+    wakePollingThread.run();
   }
 
   /** The latest batch of retries; at first an empty one. */
-  public RetryBatch retries() {
-    return retries;
+  public RetryBatch retryBatch() {
+    return retryBatch;
   }
 
   /** Records whether the watch has a queue's lock, or asks for it. */
-  synchronized void locking(boolean now) {
-    locking = now;
+  synchronized void setQueueLockInUse(boolean inUse) {
+    queueLockInUse = inUse;
     notifyAll();
   }
 
   boolean isClosed() {
-    return closing.getCount() == 0;
+    return closedLatch.getCount() == 0;
   }
 
   /** Waits this long, or until the member closes. */
-  void pause(Duration time) throws InterruptedException {
-    boolean unused = closing.await(time.toNanos(), TimeUnit.NANOSECONDS);
+  void pauseUnlessClosed(Duration time) throws InterruptedException {
+    boolean unused = closedLatch.await(time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** Ends the watch, and waits at most this long until it has committed and unlocked its queue. */
-  public synchronized void close(Duration within) throws InterruptedException {
-    closing.countDown();
-    retries.abandon();
-    long end = System.nanoTime() + within.toNanos();
-    while (locking && end - System.nanoTime() > 0) {
+  public synchronized void close(Duration timeout) throws InterruptedException {
+    closedLatch.countDown();
+    retryBatch.abandon();
+    long end = System.nanoTime() + timeout.toNanos();
+    while (queueLockInUse && end - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
   }

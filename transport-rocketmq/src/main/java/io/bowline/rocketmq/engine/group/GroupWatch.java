@@ -27,17 +27,17 @@ public final class GroupWatch {
   private static final Logger log = LoggerFactory.getLogger(GroupWatch.class);
 
   /** How many checks in a row fail before a warning: receivers report a broker's restart. */
-  private static final int QUIET_FAILURES = 6;
+  private static final int FAILURES_BEFORE_WARNING = 6;
 
   private final RetryTopics topics;
   private final RocketMember member;
   private final GroupNews news;
-  private final RetryReader retries;
+  private final RetryReader retryReader;
   private final BrokerDeadLetters deadLetters;
   private final WatchSchedule schedule;
-  private int failures;
+  private int consecutiveFailures;
   private boolean warnedOfDeadLetters;
-  private boolean soon;
+  private boolean checkAgainSoon;
   private @Nullable Exception failure;
 
   public GroupWatch(
@@ -50,7 +50,7 @@ public final class GroupWatch {
     this.topics = topics;
     this.member = member;
     this.news = news;
-    retries = new RetryReader(topics, member, messages, news);
+    retryReader = new RetryReader(topics, member, messages, news);
     deadLetters = new BrokerDeadLetters(topics, member, messages, news);
   }
 
@@ -59,56 +59,56 @@ public final class GroupWatch {
    * deleted messages without a trace.
    */
   public void start() {
-    attempt(this::checkRetention);
-    attempt(this::checkDeadLetters);
-    schedule.now(this::run);
+    runAndRecordFailure(this::checkRetention);
+    runAndRecordFailure(this::checkDeadLetters);
+    schedule.runNow(this::checkAndReschedule);
   }
 
-  private void run() {
-    soon = false;
+  private void checkAndReschedule() {
+    checkAgainSoon = false;
     failure = null;
     if (!news.hasLosses()) {
-      check();
+      checkBrokers();
     }
     if (news.isClosed()) {
       return;
     }
-    failures = failure == null ? 0 : failures + 1;
-    if (failure != null && failures >= QUIET_FAILURES) {
-      warn(failure);
+    consecutiveFailures = failure == null ? 0 : consecutiveFailures + 1;
+    if (failure != null && consecutiveFailures >= FAILURES_BEFORE_WARNING) {
+      warnOfFailedChecks(failure);
     }
-    if (soon) {
-      schedule.soon(this::run);
+    if (checkAgainSoon) {
+      schedule.runSoon(this::checkAndReschedule);
     } else {
-      schedule.inTurn(this::run);
+      schedule.runInNextSlot(this::checkAndReschedule);
     }
   }
 
-  private void check() {
-    attempt(this::checkDeadLetters);
-    attempt(
+  private void checkBrokers() {
+    runAndRecordFailure(this::checkDeadLetters);
+    runAndRecordFailure(
         () -> {
-          for (BrokerData broker : Brokers.of(topics.admin(), topics.topic())) {
-            attempt(() -> readPopRetries(broker));
+          for (BrokerData broker : Brokers.ofTopic(topics.admin(), topics.topic())) {
+            runAndRecordFailure(() -> readPopRetries(broker));
           }
         });
-    attempt(
+    runAndRecordFailure(
         () -> {
           for (GroupQueue queue : topics.classicQueues()) {
-            attempt(() -> soon |= retries.readClassic(queue));
+            runAndRecordFailure(() -> checkAgainSoon |= retryReader.deliverClassicRetries(queue));
           }
         });
   }
 
   private void readPopRetries(BrokerData broker) throws Exception {
     for (GroupQueue queue : topics.popQueues(broker)) {
-      retries.readPop(queue);
+      retryReader.deliverPopRetries(queue);
     }
   }
 
   private void checkDeadLetters() throws Exception {
     try {
-      soon |= deadLetters.check();
+      checkAgainSoon |= deadLetters.checkForNewLetters();
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
       if (warnedOfDeadLetters) {
@@ -128,17 +128,17 @@ public final class GroupWatch {
    */
   private void checkRetention() throws Exception {
     DefaultMQAdminExt admin = topics.admin();
-    for (String master : Brokers.mastersLeft(Brokers.of(admin, topics.topic()))) {
+    for (String master : Brokers.availableMasters(Brokers.ofTopic(admin, topics.topic()))) {
       for (Map.Entry<MessageQueue, TopicOffset> each :
           admin.examineTopicStats(master, topics.topic()).getOffsetTable().entrySet()) {
         MessageQueue queue = each.getKey();
         long oldest = each.getValue().getMinOffset();
         if (oldest > 0) {
           long position =
-              new GroupPositions(admin, master).of(topics.group(), queue).orElse(oldest);
+              new GroupPositions(admin, master).fetchPosition(topics.group(), queue).orElse(oldest);
           if (position < oldest) {
             String name = queue.getBrokerName() + "/" + queue.getQueueId();
-            news.missed(QueueLosses.retention(member.topic(), name, position, oldest));
+            news.addLoss(QueueLosses.byRetention(member.topic(), name, position, oldest));
           }
         }
       }
@@ -150,7 +150,7 @@ public final class GroupWatch {
   }
 
   /** A failure of one broker or topic does not keep the others from being read. */
-  private void attempt(Step step) {
+  private void runAndRecordFailure(Step step) {
     try {
       if (!news.isClosed()) {
         step.run();
@@ -158,18 +158,18 @@ public final class GroupWatch {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Exception e) {
-      log.debug("A check of the brokers of {} failed", member.who(), e);
+      log.debug("A check of the brokers of {} failed", member.topicAndGroup(), e);
       failure = e;
     }
   }
 
-  private void warn(Exception cause) {
-    member.warn(
+  private void warnOfFailedChecks(Exception cause) {
+    member.warnOncePerMinute(
         "watch",
         "Cannot read the retry topics and the broker's dead letters of {}, retrying: {}."
             + " Messages may wait there. Check that the name servers and the brokers' own ports"
             + " can be reached",
-        member.who(),
-        RocketVerdicts.described(cause));
+        member.topicAndGroup(),
+        RocketVerdicts.describe(cause));
   }
 }

@@ -41,10 +41,10 @@ import org.apache.rocketmq.client.apis.message.MessageView;
  * connections of its own, receives from a chosen master, and acknowledges in batches. Thread-safe.
  */
 public final class ProxyConsumer {
-  private static final Duration WITHIN = RocketSettings.CONSUMER_REQUEST;
+  private static final Duration REQUEST_TIMEOUT = RocketSettings.CONSUMER_REQUEST_TIMEOUT;
 
   /** A proxy asks a random master for a group, and calls it missing if that master is down. */
-  private static final int GROUP_LOOKUPS = 20;
+  private static final int MAX_GROUP_LOOKUPS = 20;
 
   private final RocketClient client;
   private final Resource topic;
@@ -58,36 +58,39 @@ public final class ProxyConsumer {
   public ProxyConsumer(RocketClient client, String topic, String group, TagFilter tags) {
     this.client = client;
     RocketSettings settings = client.settings();
-    this.topic = RocketClient.resource(settings, topic);
-    this.group = RocketClient.resource(settings, group);
+    this.topic = RocketClient.toResource(settings, topic);
+    this.group = RocketClient.toResource(settings, group);
     filter =
         FilterExpression.newBuilder()
             .setType(FilterType.TAG)
-            .setExpression(RocketTags.expression(tags))
+            .setExpression(RocketTags.toFilterExpression(tags))
             .build();
-    Settings.Builder announced = client.announcement(ClientType.SIMPLE_CONSUMER);
+    Settings.Builder announced = client.newClientSettings(ClientType.SIMPLE_CONSUMER);
     announced
         .getSubscriptionBuilder()
         .setGroup(this.group)
-        .setLongPollingTimeout(WireMessages.time(settings.await()))
+        .setLongPollingTimeout(WireMessages.toProtoDuration(settings.longPollTimeout()))
         .addSubscriptions(
             SubscriptionEntry.newBuilder().setTopic(this.topic).setExpression(filter));
     // The group's own settings replace the order and the limit of attempts that are set here.
     // But a proxy reads those from any one master, and if that is down, its defaults would
     // deliver without order and with a limit of attempts.
     announced.getSubscriptionBuilder().setFifo(true);
-    announced.getBackoffPolicyBuilder().setMaxAttempts(GroupSetup.NEVER_TO_DLQ);
-    connections = client.consuming().take();
+    announced.getBackoffPolicyBuilder().setMaxAttempts(GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    connections = client.consumingConnections().acquire();
     calls = new ProxyCalls(settings, client.login(), connections);
-    sessions = new ProxySessions(calls, client.workers(), announced.build(), WITHIN);
+    sessions = new ProxySessions(calls, client.workers(), announced.build(), REQUEST_TIMEOUT);
   }
 
-  /** Registers at the proxies of a route; one must accept. Throws as {@link RocketClient#await}. */
+  /**
+   * Registers at the proxies of a route; one must accept. Throws as {@link
+   * RocketClient#awaitRequest}.
+   */
   public void join(Route route) {
     TransportException last = null;
-    for (ProxyAddress proxy : Set.copyOf(route.proxies().values())) {
+    for (ProxyAddress proxy : Set.copyOf(route.proxiesByMaster().values())) {
       try {
-        join(proxy);
+        joinAtProxy(proxy);
         return;
       } catch (TransportException e) {
         last = e;
@@ -98,36 +101,36 @@ public final class ProxyConsumer {
     }
   }
 
-  private void join(ProxyAddress proxy) {
+  private void joinAtProxy(ProxyAddress proxy) {
     for (int tried = 1; ; tried++) {
       try {
-        client.await(
+        client.awaitRequest(
             "joining group " + group.getName() + " for topic " + topic.getName(),
-            () -> sessions.at(proxy));
+            () -> sessions.ensureRegistered(proxy));
         return;
       } catch (TransportException e) {
-        if (tried == GROUP_LOOKUPS || !RocketVerdicts.isGroupMissing(e)) {
+        if (tried == MAX_GROUP_LOOKUPS || !RocketVerdicts.isGroupMissing(e)) {
           throw e;
         }
-        RocketClient.pause();
+        RocketClient.pauseBeforeRetry();
       }
     }
   }
 
   /** Receives from all queues of this queue's master, and waits for a first message. */
-  public CompletableFuture<List<MessageView>> receive(MessageQueue from, int most) {
-    Duration await = client.settings().await();
+  public CompletableFuture<List<MessageView>> receive(MessageQueue from, int maxMessages) {
+    Duration await = client.settings().longPollTimeout();
     ReceiveMessageRequest request =
         ReceiveMessageRequest.newBuilder()
             .setGroup(group)
             .setMessageQueue(from)
             .setFilterExpression(filter)
-            .setBatchSize(most)
-            .setLongPollingTimeout(WireMessages.time(await))
-            .setInvisibleDuration(WireMessages.time(client.settings().invisible()))
+            .setBatchSize(maxMessages)
+            .setLongPollingTimeout(WireMessages.toProtoDuration(await))
+            .setInvisibleDuration(WireMessages.toProtoDuration(client.settings().invisibleTime()))
             .build();
-    return call(ProxyAddress.of(from), Rpc.RECEIVE, request, await.plus(WITHIN))
-        .thenApply(answers -> WireMessages.decoded(answers, from));
+    return registerAndCall(ProxyAddress.of(from), Rpc.RECEIVE, request, await.plus(REQUEST_TIMEOUT))
+        .thenApply(answers -> WireMessages.decodeMessages(answers, from));
   }
 
   /**
@@ -142,8 +145,13 @@ public final class ProxyConsumer {
             request
                 .addEntriesBuilder()
                 .setMessageId(view.getMessageId().toString())
-                .setReceiptHandle(WireMessages.handle(view)));
-    var answered = call(WireMessages.proxy(views.get(0)), Rpc.ACKNOWLEDGE, request.build(), WITHIN);
+                .setReceiptHandle(WireMessages.receiptHandle(view)));
+    var answered =
+        registerAndCall(
+            WireMessages.deliveringProxy(views.get(0)),
+            Rpc.ACKNOWLEDGE,
+            request.build(),
+            REQUEST_TIMEOUT);
     if (views.size() == 1) {
       return List.of(answered.thenAccept(answers -> {}));
     }
@@ -152,11 +160,11 @@ public final class ProxyConsumer {
             .thenApply(answers -> confirmedHandles(answers.get(0)))
             .exceptionallyCompose(
                 failure ->
-                    RocketVerdicts.isAnswer(failure)
+                    RocketVerdicts.isAnswerFromProxy(failure)
                         ? CompletableFuture.completedFuture(Set.of())
                         : CompletableFuture.failedFuture(failure));
     return views.stream()
-        .map(view -> confirmed.thenCompose(handles -> acknowledgeUnless(handles, view)))
+        .map(view -> confirmed.thenCompose(handles -> acknowledgeUnlessConfirmed(handles, view)))
         .toList();
   }
 
@@ -167,40 +175,42 @@ public final class ProxyConsumer {
         .collect(Collectors.toSet());
   }
 
-  private CompletableFuture<Void> acknowledgeUnless(Set<String> confirmed, MessageView view) {
-    return confirmed.contains(WireMessages.handle(view))
+  private CompletableFuture<Void> acknowledgeUnlessConfirmed(
+      Set<String> confirmed, MessageView view) {
+    return confirmed.contains(WireMessages.receiptHandle(view))
         ? CompletableFuture.completedFuture(null)
         : acknowledge(List.of(view)).get(0);
   }
 
   /** Lets the lease of a message end after this time, and gives it its new handle. */
-  public CompletableFuture<Void> changeInvisible(MessageView view, Duration span) {
+  public CompletableFuture<Void> changeInvisibleTime(MessageView view, Duration span) {
     ChangeInvisibleDurationRequest request =
         ChangeInvisibleDurationRequest.newBuilder()
             .setGroup(group)
             .setTopic(topic)
             .setMessageId(view.getMessageId().toString())
-            .setReceiptHandle(WireMessages.handle(view))
-            .setInvisibleDuration(WireMessages.time(span))
+            .setReceiptHandle(WireMessages.receiptHandle(view))
+            .setInvisibleDuration(WireMessages.toProtoDuration(span))
             .build();
-    return call(WireMessages.proxy(view), Rpc.CHANGE_LEASE, request, WITHIN)
+    return registerAndCall(
+            WireMessages.deliveringProxy(view), Rpc.CHANGE_LEASE, request, REQUEST_TIMEOUT)
         .thenAccept(
             answers ->
                 WireMessages.replaceHandle(
-                    view, MessagePosition.afterRenewal(answers.get(0).getReceiptHandle())));
+                    view, MessagePosition.correctRenewedHandle(answers.get(0).getReceiptHandle())));
   }
 
   /** A proxy serves no request of a member that it does not know, as after its restart. */
-  private <Q, A> CompletableFuture<List<A>> call(
-      ProxyAddress proxy, Rpc<Q, A> rpc, Q request, Duration within) {
+  private <Q, A> CompletableFuture<List<A>> registerAndCall(
+      ProxyAddress proxy, Rpc<Q, A> rpc, Q request, Duration timeout) {
     return sessions
-        .at(proxy)
-        .exceptionallyCompose(ProxySessions::unlessRefused)
-        .thenCompose(registered -> calls.call(proxy, rpc, request, within))
+        .ensureRegistered(proxy)
+        .exceptionallyCompose(ProxySessions::ignoreRefusal)
+        .thenCompose(registered -> calls.call(proxy, rpc, request, timeout))
         .whenComplete(
             (answers, failure) -> {
               if (failure != null && RocketVerdicts.isUnregistered(failure)) {
-                sessions.forget(proxy);
+                sessions.endSession(proxy);
               }
             });
   }
@@ -214,6 +224,6 @@ public final class ProxyConsumer {
   /** Leaves the group. Called once. */
   public void close() {
     sessions.close().join();
-    client.consuming().release(connections);
+    client.consumingConnections().release(connections);
   }
 }

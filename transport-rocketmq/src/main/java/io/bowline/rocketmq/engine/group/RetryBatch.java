@@ -39,7 +39,7 @@ public final class RetryBatch {
   }
 
   /** Returns the messages whose lanes have room, oldest first, and marks them as handed out. */
-  public synchronized List<Delivery> next(int max, IntUnaryOperator room) {
+  public synchronized List<Delivery> handOut(int max, IntUnaryOperator room) {
     List<Delivery> next = new ArrayList<>();
     Map<Integer, Integer> due = new HashMap<>();
     for (Entry entry : entries) {
@@ -62,7 +62,7 @@ public final class RetryBatch {
   }
 
   /** Whether the batch has a message of this lane that is not accepted. */
-  public synchronized boolean waitsFor(int lane) {
+  public synchronized boolean hasUnacceptedInLane(int lane) {
     return entries.stream()
         .anyMatch(entry -> entry.state != State.ACCEPTED && entry.delivery.lane() == lane);
   }
@@ -72,7 +72,7 @@ public final class RetryBatch {
    */
   public synchronized boolean accept(Delivery delivery) {
     for (Entry entry : entries) {
-      if (isOut(entry, delivery)) {
+      if (isUnsettled(entry, delivery)) {
         entry.state = State.ACCEPTED;
         notifyAll();
         return true;
@@ -82,11 +82,11 @@ public final class RetryBatch {
   }
 
   /** Whether this is an unsettled delivery of this batch. */
-  public synchronized boolean isOut(Delivery delivery) {
-    return entries.stream().anyMatch(entry -> isOut(entry, delivery));
+  public synchronized boolean isUnsettled(Delivery delivery) {
+    return entries.stream().anyMatch(entry -> isUnsettled(entry, delivery));
   }
 
-  private boolean isOut(Entry entry, Delivery delivery) {
+  private boolean isUnsettled(Entry entry, Delivery delivery) {
     return !abandoned && entry.state == State.OUT && entry.delivery.equals(delivery);
   }
 
@@ -104,13 +104,13 @@ public final class RetryBatch {
    */
   synchronized int awaitAccepted(int known, Duration timeout) throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
-    while (accepted() <= known && !abandoned && end - System.nanoTime() > 0) {
+    while (acceptedPrefixLength() <= known && !abandoned && end - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
-    return accepted();
+    return acceptedPrefixLength();
   }
 
-  private int accepted() {
+  private int acceptedPrefixLength() {
     return (int) entries.stream().takeWhile(entry -> entry.state == State.ACCEPTED).count();
   }
 }

@@ -21,10 +21,10 @@ final class RetryPages {
   private final RocketMember member;
 
   /** The masters that only answer a peek. They would log each refused pull. */
-  private final Set<String> refusingPulls = new HashSet<>();
+  private final Set<String> mastersRefusingPulls = new HashSet<>();
 
   /** By queue, the position from which this member has last committed a later one. */
-  private final Map<GroupQueue, Long> passed = new HashMap<>();
+  private final Map<GroupQueue, Long> passedPositions = new HashMap<>();
 
   /** By queue, the last position at which a peek has left messages out. */
   private final Map<GroupQueue, Standstill> omissions = new HashMap<>();
@@ -35,48 +35,49 @@ final class RetryPages {
   }
 
   /** A page that begins after the position shows that the broker has deleted messages. */
-  Page read(GroupQueue queue, long position, int most) throws Exception {
-    if (!topics.isPop(queue)) {
-      return queue.read(position, most);
+  Page read(GroupQueue queue, long position, int maxMessages) throws Exception {
+    if (!topics.isPopRetryQueue(queue)) {
+      return queue.read(position, maxMessages);
     }
-    if (!refusingPulls.contains(queue.master())) {
+    if (!mastersRefusingPulls.contains(queue.master())) {
       try {
-        return queue.read(position, most);
+        return queue.read(position, maxMessages);
       } catch (MQBrokerException e) {
         Brokers.rethrowUnlessForbidden(e);
       }
     }
-    Page page = peek(queue, position, most);
-    refusingPulls.add(queue.master());
+    Page page = readByPeek(queue, position, maxMessages);
+    mastersRefusingPulls.add(queue.master());
     return page;
   }
 
   /** Notes that this member has committed the position that follows a page. */
   void markPassed(GroupQueue queue, long position) {
-    passed.put(queue, position);
+    passedPositions.put(queue, position);
   }
 
-  private Page peek(GroupQueue queue, long position, int most) throws Exception {
+  private Page readByPeek(GroupQueue queue, long position, int maxMessages) throws Exception {
     // After a reset, a broker ignores commits until a pull or a pop.
-    if (passed.getOrDefault(queue, -1L) == position) {
-      member.warn(
+    if (passedPositions.getOrDefault(queue, -1L) == position) {
+      member.warnOncePerMinute(
           "retry-reset",
           "The broker keeps {} at offset {} of {}, as it does after a reset of that position. Turn"
               + " the group's order off until the proxies have delivered the retries",
-          member.who(),
+          member.topicAndGroup(),
           position,
           queue);
       return Page.emptyAt(position);
     }
-    passed.remove(queue);
-    Page page = queue.peek(topics.topic(), position, most);
-    boolean omits = page.messages().isEmpty() ? page.end() > position : page.first() > position;
+    passedPositions.remove(queue);
+    Page page = queue.peek(topics.topic(), position, maxMessages);
+    boolean omits =
+        page.messages().isEmpty() ? page.endOffset() > position : page.firstOffset() > position;
     if (!omits) {
       return page;
     }
     // The omitted messages are in flight at a proxy, or deleted if the position stays before them.
     Standstill omission = Standstill.recordPosition(omissions, queue, position);
-    if (!omission.hasLasted(member.invisible())) {
+    if (!omission.hasLasted(member.invisibleTime())) {
       return Page.emptyAt(position);
     }
     if (page.messages().isEmpty()) {
@@ -93,11 +94,11 @@ final class RetryPages {
   private void warnOfDeletion(GroupQueue queue, Page page, Standstill omission) {
     if (!omission.reported) {
       omission.reported = true;
-      member.warn(
+      member.warnOncePerMinute(
           "retry-deleted",
           "The broker may have deleted up to {} retries of {} in {} before they were delivered",
-          page.end() - page.first(),
-          member.who(),
+          page.endOffset() - page.firstOffset(),
+          member.topicAndGroup(),
           queue);
     }
   }

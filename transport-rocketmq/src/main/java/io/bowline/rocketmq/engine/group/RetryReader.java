@@ -28,19 +28,19 @@ import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfi
  * causes duplicates and no loss. For the thread of a {@link GroupWatch}.
  */
 final class RetryReader {
-  private static final Duration RENEW_LOCK = Duration.ofSeconds(10);
-  private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
+  private static final Duration LOCK_RENEWAL_INTERVAL = Duration.ofSeconds(10);
+  private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
 
   /** How many messages are searched for one of this topic; if there are more, one is assumed. */
-  private static final int SEARCHED = 1_000;
+  private static final int MAX_SEARCHED_MESSAGES = 1_000;
 
   private final RetryTopics topics;
   private final RocketMember member;
   private final RocketMessages messages;
   private final GroupNews news;
   private final RetryPages pages;
-  private final String id = "bowline-" + UUID.randomUUID();
-  private final Map<String, Standstill> standstills = new HashMap<>();
+  private final String lockOwnerId = "bowline-" + UUID.randomUUID();
+  private final Map<String, Standstill> standstillsByQueue = new HashMap<>();
 
   RetryReader(RetryTopics topics, RocketMember member, RocketMessages messages, GroupNews news) {
     this.topics = topics;
@@ -51,10 +51,10 @@ final class RetryReader {
   }
 
   /** Delivers what waits in a queue of a pop retry topic, unless its broker does that. */
-  void readPop(GroupQueue queue) throws Exception {
-    long position = queue.position().orElse(0);
-    if (position != pages.read(queue, position, 1).end() && isOrdered(queue, position)) {
-      drain(queue);
+  void deliverPopRetries(GroupQueue queue) throws Exception {
+    long position = queue.fetchPosition().orElse(0);
+    if (position != pages.read(queue, position, 1).endOffset() && isOrdered(queue, position)) {
+      lockAndDrain(queue);
     }
   }
 
@@ -65,11 +65,11 @@ final class RetryReader {
   private boolean isOrdered(GroupQueue queue, long position) throws Exception {
     try {
       SubscriptionGroupConfig config =
-          new GroupPositions(topics.admin(), queue.master()).config(topics.group());
+          new GroupPositions(topics.admin(), queue.master()).fetchGroupConfig(topics.group());
       return config != null && config.isConsumeMessageOrderly();
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      return recordPosition(queue, position).hasLasted(member.invisible());
+      return recordPosition(queue, position).hasLasted(member.invisibleTime());
     }
   }
 
@@ -78,36 +78,36 @@ final class RetryReader {
    *
    * @return whether the consumer of that topic is expected to take that message soon
    */
-  boolean readClassic(GroupQueue queue) throws Exception {
-    long position = queue.position().orElse(0);
+  boolean deliverClassicRetries(GroupQueue queue) throws Exception {
+    long position = queue.fetchPosition().orElse(0);
     Page page = queue.read(position, 1);
-    if (position == page.end()) {
+    if (position == page.endOffset()) {
       return false;
     }
-    if (page.messages().isEmpty() || topics.includes(page.messages().get(0))) {
-      return drain(queue);
+    if (page.messages().isEmpty() || topics.isFromThisTopic(page.messages().get(0))) {
+      return lockAndDrain(queue);
     }
     Standstill standstill = recordPosition(queue, position);
-    if (!standstill.hasLasted(member.invisible())) {
+    if (!standstill.hasLasted(member.invisibleTime())) {
       return true;
     }
-    if (!standstill.reported && standstill.searchedUpTo < page.end()) {
-      if (mayFollow(queue, position)) {
-        reportStranded(queue, page.messages().get(0), page.end());
+    if (!standstill.reported && standstill.searchedUpTo < page.endOffset()) {
+      if (mayHaveOwnMessageAfter(queue, position)) {
+        reportStranded(queue, page.messages().get(0), page.endOffset());
         standstill.reported = true;
       }
-      standstill.searchedUpTo = page.end();
+      standstill.searchedUpTo = page.endOffset();
     }
     return false;
   }
 
   private Standstill recordPosition(GroupQueue queue, long position) {
-    return Standstill.recordPosition(standstills, queue.toString(), position);
+    return Standstill.recordPosition(standstillsByQueue, queue.toString(), position);
   }
 
   private void reportStranded(GroupQueue queue, MessageExt blocking, long end) {
     long position = blocking.getQueueOffset();
-    news.missed(
+    news.addLoss(
         QueueLosses.of(
             member.topic(),
             Cause.STRANDED,
@@ -117,14 +117,14 @@ final class RetryReader {
             ("Retries of classic consumers wait in %s behind offset %d, a message of topic %s"
                     + " that no consumer takes. Start a consumer of that topic in group %s, with"
                     + " namesrv in its address: then they are delivered")
-                .formatted(queue, position, topics.origin(blocking), member.group())));
+                .formatted(queue, position, topics.originTopic(blocking), member.group())));
   }
 
   /** Whether a message of this topic may follow a position. */
-  private boolean mayFollow(GroupQueue queue, long position) throws Exception {
-    for (long next = position; next - position < SEARCHED; ) {
+  private boolean mayHaveOwnMessageAfter(GroupQueue queue, long position) throws Exception {
+    for (long next = position; next - position < MAX_SEARCHED_MESSAGES; ) {
       List<MessageExt> page = queue.read(next, RocketSettings.MAX_BATCH).messages();
-      if (page.isEmpty() || page.stream().anyMatch(topics::includes)) {
+      if (page.isEmpty() || page.stream().anyMatch(topics::isFromThisTopic)) {
         return !page.isEmpty();
       }
       next += page.size();
@@ -136,10 +136,10 @@ final class RetryReader {
    * Delivers the messages of a retry queue under its lock, and returns whether the position was
    * advanced.
    */
-  private boolean drain(GroupQueue queue) throws Exception {
-    news.locking(true);
+  private boolean lockAndDrain(GroupQueue queue) throws Exception {
+    news.setQueueLockInUse(true);
     try {
-      if (news.isClosed() || !queue.lock(id)) {
+      if (news.isClosed() || !queue.tryLock(lockOwnerId)) {
         return false;
       }
       try {
@@ -149,84 +149,86 @@ final class RetryReader {
         }
         return any;
       } finally {
-        queue.unlock(id);
+        queue.unlock(lockOwnerId);
       }
     } finally {
-      news.locking(false);
+      news.setQueueLockInUse(false);
     }
   }
 
   /** Returns whether the position was advanced, and the lock is still held. */
   private boolean deliverBatch(GroupQueue queue) throws Exception {
-    long position = queue.position().orElse(-1);
+    long position = queue.fetchPosition().orElse(-1);
     Page page = pages.read(queue, Math.max(0, position), RocketSettings.MAX_BATCH);
-    if (position < page.first() || position > page.end()) {
-      if (position >= 0 && position < page.first()) {
-        news.missed(
-            QueueLosses.retention(member.topic(), queue.toString(), position, page.first()));
+    if (position < page.firstOffset() || position > page.endOffset()) {
+      if (position >= 0 && position < page.firstOffset()) {
+        news.addLoss(
+            QueueLosses.byRetention(
+                member.topic(), queue.toString(), position, page.firstOffset()));
       }
-      queue.commit(page.first());
+      queue.commit(page.firstOffset());
       pages.markPassed(queue, position);
       return true;
     }
     List<RocketDelivery> deliveries =
         page.messages().stream()
-            .takeWhile(topics::includes)
-            .map(each -> delivery(queue, each))
+            .takeWhile(topics::isFromThisTopic)
+            .map(each -> toDelivery(queue, each))
             .toList();
     if (deliveries.isEmpty()) {
       return false;
     }
-    member.warn(
+    member.warnOncePerMinute(
         "retries",
         "Up to {} messages of {} waited in {}, which proxies do not deliver to this group. They"
             + " are delivered now, possibly after later messages of their keys",
-        page.end() - position,
-        member.who(),
+        page.endOffset() - position,
+        member.topicAndGroup(),
         queue);
-    if (!settle(queue, position, deliveries)) {
+    if (!handOverAndCommit(queue, position, deliveries)) {
       return false;
     }
     pages.markPassed(queue, position);
-    return queue.lock(id);
+    return queue.tryLock(lockOwnerId);
   }
 
-  private RocketDelivery delivery(GroupQueue queue, MessageExt message) {
-    return messages.read(
-        StoredMessages.content(message),
-        StoredMessages.place(queue, message),
+  private RocketDelivery toDelivery(GroupQueue queue, MessageExt message) {
+    return messages.toDelivery(
+        StoredMessages.toContent(message),
+        StoredMessages.positionOf(queue, message),
         message.getReconsumeTimes() + 1,
         member.topic());
   }
 
   /** Hands the messages over, and commits them as they are accepted; false if the member closes. */
-  private boolean settle(GroupQueue queue, long start, List<RocketDelivery> deliveries)
+  private boolean handOverAndCommit(GroupQueue queue, long start, List<RocketDelivery> deliveries)
       throws InterruptedException {
     RetryBatch batch = new RetryBatch(deliveries);
-    news.offer(batch);
+    news.offerRetries(batch);
     int committed = 0;
     boolean closed = false;
     while (committed < deliveries.size() && !closed) {
       closed = news.isClosed(); // first, so that the last round sees every acceptance
-      int accepted = batch.awaitAccepted(committed, RENEW_LOCK);
+      int accepted = batch.awaitAccepted(committed, LOCK_RENEWAL_INTERVAL);
       try {
         if (accepted > committed) {
-          advance(queue, start, deliveries.get(accepted - 1).place().offset() + 1);
+          commitIfWithinBatch(
+              queue, start, deliveries.get(accepted - 1).messagePosition().offset() + 1);
           committed = accepted;
         } else if (!closed) {
-          queue.lock(id);
+          queue.tryLock(lockOwnerId);
         }
       } catch (InterruptedException e) {
         throw e;
       } catch (Exception e) {
-        member.warn(
+        member.warnOncePerMinute(
             "retry-position",
             "Cannot keep the position of {} in {}, retrying. Its messages may be redelivered:"
                 + " {}",
-            member.who(),
+            member.topicAndGroup(),
             queue,
-            RocketVerdicts.described(e));
-        news.pause(AFTER_FAILURE);
+            RocketVerdicts.describe(e));
+        news.pauseUnlessClosed(PAUSE_AFTER_FAILURE);
       }
     }
     return !closed;
@@ -236,8 +238,9 @@ final class RetryReader {
    * Commits the next offset, unless the group's position is outside the batch: then another member
    * has passed it, or an operator has changed it.
    */
-  private static void advance(GroupQueue queue, long start, long next) throws Exception {
-    long position = queue.position().orElse(-1);
+  private static void commitIfWithinBatch(GroupQueue queue, long start, long next)
+      throws Exception {
+    long position = queue.fetchPosition().orElse(-1);
     if (position >= start && position < next) {
       queue.commit(next);
     }

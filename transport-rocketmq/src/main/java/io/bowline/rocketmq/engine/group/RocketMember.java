@@ -34,22 +34,22 @@ public record RocketMember(
   private static final Logger log = LoggerFactory.getLogger(RocketMember.class);
 
   /** Names topic and group, for logs and error messages. */
-  public String who() {
+  public String topicAndGroup() {
     return "topic " + topic.name() + " in group " + group;
   }
 
   /** Logs a warning, unless this cause was logged within the last minute. */
-  public void warn(String cause, String format, Object... arguments) {
+  public void warnOncePerMinute(String cause, String format, Object... arguments) {
     if (warnings.allows(cause)) {
       log.warn(format, arguments);
     }
   }
 
-  public Duration invisible() {
-    return settings.invisible();
+  public Duration invisibleTime() {
+    return settings.invisibleTime();
   }
 
-  public Duration closeWithin() {
+  public Duration closeTimeout() {
     return settings.connectTimeout();
   }
 

@@ -10,37 +10,39 @@ import java.time.Duration;
  */
 public final class WatchSchedule {
   /** The shortest time between two routine checks of one member. */
-  private static final Duration USUAL_PAUSE = Duration.ofSeconds(5);
+  private static final Duration MEMBER_CHECK_INTERVAL = Duration.ofSeconds(5);
 
   /** The shortest time between two routine checks of any members. */
-  private static final Duration SPACING = Duration.ofMillis(500);
+  private static final Duration MIN_CHECK_SPACING = Duration.ofMillis(500);
 
   private final Workers workers;
-  private long lastTurn = System.nanoTime();
+  private long lastSlotNanos = System.nanoTime();
 
   public WatchSchedule(Workers workers) {
     this.workers = workers;
   }
 
   /** Runs the first check of a member at once. */
-  void now(Runnable check) {
-    workers.blocking.execute(check);
+  void runNow(Runnable check) {
+    workers.blockingExecutor.execute(check);
   }
 
   /** Runs a check that is expected to find something, after a short delay. */
-  void soon(Runnable check) {
-    workers.blockingAfter(SPACING.toNanos()).execute(check);
+  void runSoon(Runnable check) {
+    workers.delayedBlockingExecutor(MIN_CHECK_SPACING.toNanos()).execute(check);
   }
 
   /** Runs a routine check in the next free time slot. */
-  void inTurn(Runnable check) {
-    workers.blockingAfter(takeTurn(System.nanoTime())).execute(check);
+  void runInNextSlot(Runnable check) {
+    workers.delayedBlockingExecutor(reserveSlot(System.nanoTime())).execute(check);
   }
 
   /** Reserves the next free time slot for a check, and returns the nanoseconds until it. */
-  public synchronized long takeTurn(long now) {
-    long delay = Math.max(USUAL_PAUSE.toNanos(), lastTurn + SPACING.toNanos() - now);
-    lastTurn = now + delay;
+  public synchronized long reserveSlot(long now) {
+    long delay =
+        Math.max(
+            MEMBER_CHECK_INTERVAL.toNanos(), lastSlotNanos + MIN_CHECK_SPACING.toNanos() - now);
+    lastSlotNanos = now + delay;
     return delay;
   }
 }

@@ -19,45 +19,50 @@ public record MessagePosition(String queue, long offset, String messageId) {
   /**
    * A delivery by the broker.
    *
-   * @param place the position of the message
+   * @param position the position of the message
    * @param popTime when the broker delivered it: the same for all messages of a queue that were
    *     delivered together
    * @param ordered whether the group is ordered: then the queue delivers nothing more until all of
    *     these are settled
-   * @param from the group's position in the queue when the broker read it. For a message of a retry
-   *     topic, or with another handle format, its own offset
+   * @param groupOffset the group's position in the queue when the broker read it. For a message of
+   *     a retry topic, or with another handle format, its own offset
    */
-  public record Popped(MessagePosition place, String popTime, boolean ordered, long from) {}
+  public record Popped(
+      MessagePosition position, String popTime, boolean ordered, long groupOffset) {}
 
   /** The topic kind in the handles of messages that are not from a retry topic. */
-  private static final String NO_RETRY = "0";
+  private static final String NON_RETRY_TOPIC_KIND = "0";
 
-  private static final Pattern QUEUE = Pattern.compile("\\d{1,9}");
-  private static final Pattern OFFSET = Pattern.compile("\\d{1,18}");
+  private static final Pattern QUEUE_NUMBER_PATTERN = Pattern.compile("\\d{1,9}");
+  private static final Pattern OFFSET_PATTERN = Pattern.compile("\\d{1,18}");
 
   /** The revive queue in the handles of ordered groups. */
-  private static final String IN_ORDER = "999";
+  private static final String ORDERED_REVIVE_QUEUE = "999";
 
   /**
    * Reads the receipt handle: start offset, pop time, invisible time, revive queue, topic kind,
    * broker, queue, offset. A message with another handle format gets a position of its own.
    */
-  public static Popped of(MessageView view) {
+  public static Popped fromReceiptHandle(MessageView view) {
     String id = view.getMessageId().toString();
-    String handle = WireMessages.handle(view);
+    String handle = WireMessages.receiptHandle(view);
     String[] parts = handle.split(" ", -1);
     if (parts.length < 8
-        || !QUEUE.matcher(parts[6]).matches()
-        || !OFFSET.matcher(parts[7]).matches()) {
+        || !QUEUE_NUMBER_PATTERN.matcher(parts[6]).matches()
+        || !OFFSET_PATTERN.matcher(parts[7]).matches()) {
       return new Popped(new MessagePosition(id, 0, id), handle, false, 0);
     }
-    boolean retry = !parts[4].equals(NO_RETRY);
+    boolean retry = !parts[4].equals(NON_RETRY_TOPIC_KIND);
     // A retry topic has the same queue numbers and offsets as its topic.
     String queue = (retry ? "retry" + parts[4] + "/" : "") + parts[5] + "/" + parts[6];
     long offset = Long.parseLong(parts[7]);
-    long from = retry || !OFFSET.matcher(parts[0]).matches() ? offset : Long.parseLong(parts[0]);
+    long from =
+        retry || !OFFSET_PATTERN.matcher(parts[0]).matches() ? offset : Long.parseLong(parts[0]);
     return new Popped(
-        new MessagePosition(queue, offset, id), parts[1], parts[3].equals(IN_ORDER), from);
+        new MessagePosition(queue, offset, id),
+        parts[1],
+        parts[3].equals(ORDERED_REVIVE_QUEUE),
+        from);
   }
 
   /**
@@ -65,9 +70,11 @@ public record MessagePosition(String queue, long offset, String messageId) {
    * records the new lease as a batch that starts at this message, and finds it only by that start.
    * A proxy in local mode (5.5.0) leaves the start of the original batch in the handle.
    */
-  public static String afterRenewal(String handle) {
+  public static String correctRenewedHandle(String handle) {
     String[] parts = handle.split(" ", -1);
-    if (parts.length < 8 || parts[3].equals(IN_ORDER) || !OFFSET.matcher(parts[7]).matches()) {
+    if (parts.length < 8
+        || parts[3].equals(ORDERED_REVIVE_QUEUE)
+        || !OFFSET_PATTERN.matcher(parts[7]).matches()) {
       return handle;
     }
     parts[0] = parts[7];
@@ -87,7 +94,7 @@ public record MessagePosition(String queue, long offset, String messageId) {
   /** The queue's number, or 0 if unknown. */
   public int queueNumber() {
     String number = queue.substring(queue.lastIndexOf('/') + 1);
-    return QUEUE.matcher(number).matches() ? Integer.parseInt(number) : 0;
+    return QUEUE_NUMBER_PATTERN.matcher(number).matches() ? Integer.parseInt(number) : 0;
   }
 
   @Override

@@ -24,7 +24,7 @@ public record RocketDelivery(
     Map<String, String> headers,
     byte[] body,
     Map<String, String> properties,
-    MessagePosition place,
+    MessagePosition messagePosition,
     int attempt,
     int size,
     @Nullable String orderKey)
@@ -32,9 +32,9 @@ public record RocketDelivery(
 
   /** A copy that is handled in order with the others of its queue. */
   public RocketDelivery inQueueOrder() {
-    String queue = "queue " + place.queue();
+    String queue = "queue " + messagePosition.queue();
     return new RocketDelivery(
-        topic, lane, key, headers, body, properties, place, attempt, size, queue);
+        topic, lane, key, headers, body, properties, messagePosition, attempt, size, queue);
   }
 
   /** A delivery of the same message with this attempt number. */
@@ -42,7 +42,7 @@ public record RocketDelivery(
     return number == attempt
         ? this
         : new RocketDelivery(
-            topic, lane, key, headers, body, properties, place, number, size, orderKey);
+            topic, lane, key, headers, body, properties, messagePosition, number, size, orderKey);
   }
 
   @Override
@@ -53,12 +53,12 @@ public record RocketDelivery(
 
   @Override
   public String position() {
-    return place.toString();
+    return messagePosition.toString();
   }
 
   @Override
   public String nativeId() {
-    return place.messageId();
+    return messagePosition.messageId();
   }
 
   /**
@@ -73,6 +73,6 @@ public record RocketDelivery(
 
   @Override
   public String toString() {
-    return "RocketDelivery[" + topic + " " + place + ", attempt=" + attempt + "]";
+    return "RocketDelivery[" + topic + " " + messagePosition + ", attempt=" + attempt + "]";
   }
 }

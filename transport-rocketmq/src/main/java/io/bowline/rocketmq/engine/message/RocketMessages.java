@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  * body) are escaped; {@code docs/operation/rocketmq.md} describes the format for other languages.
  */
 public final class RocketMessages {
-  static final String KEY = "bowline-key";
-  static final String EMPTY_BODY = "bowline-empty-body";
-  static final String ESCAPED_NAME = "bowline-header:";
-  static final String ESCAPED_VALUE = "bowline-text:";
+  static final String KEY_PROPERTY = "bowline-key";
+  static final String EMPTY_BODY_PROPERTY = "bowline-empty-body";
+  static final String ESCAPED_NAME_PREFIX = "bowline-header:";
+  static final String ESCAPED_VALUE_PREFIX = "bowline-text:";
 
   /**
    * The limit for properties. The broker refuses more than 32,767 bytes; about 1,000 are its own
@@ -43,33 +43,34 @@ public final class RocketMessages {
   static final int MAX_PROPERTY_BYTES = 31_700;
 
   /** The tag, by which consumers filter, as a property of a raw message. */
-  static final String TAG = "tag";
+  static final String TAG_PROPERTY = "tag";
 
   private static final String TAG_HEADER = io.bowline.message.Message.TAG;
 
   /** The keys of RocketMQ's index, separated by blanks, as a property of a raw message. */
-  private static final String KEYS = "keys";
+  private static final String INDEX_KEYS_PROPERTY = "keys";
 
-  private static final byte[] PLACEHOLDER = {0};
-  private static final byte[] NOTHING = {};
+  private static final byte[] PLACEHOLDER_BODY = {0};
+  private static final byte[] NO_BYTES = {};
 
   /** The names that RocketMQ or this transport uses; the broker's list differs between versions. */
-  private static final Pattern RESERVED = Pattern.compile("[A-Z0-9_#]+|_.*|bowline-.*");
+  private static final Pattern RESERVED_NAME_PATTERN =
+      Pattern.compile("[A-Z0-9_#]+|_.*|bowline-.*");
 
   /**
    * The prefix of a property that the broker adds and the proxy does not remove: the message group,
    * as __SHARDINGKEY.
    */
-  private static final String BROKERS = "__";
+  private static final String BROKER_PROPERTY_PREFIX = "__";
 
-  private static final Pattern OUR_GROUP = Pattern.compile("L\\d{1,4}");
+  private static final Pattern LANE_GROUP_PATTERN = Pattern.compile("L\\d{1,4}");
 
   private final ClientServiceProvider client;
 
   /** The topic of the last message, whose name was checked. */
-  private volatile Topic last = new Topic("", "");
+  private volatile Topic lastTopic = new Topic("", "");
 
-  private record Topic(String name, String atBroker) {}
+  private record Topic(String name, String nameAtBroker) {}
 
   public RocketMessages(ClientServiceProvider client) {
     this.client = client;
@@ -79,17 +80,17 @@ public final class RocketMessages {
     return client;
   }
 
-  public static String groupOf(int lane) {
+  public static String messageGroupOf(int lane) {
     return "L" + lane;
   }
 
-  private String topic(String name) {
-    Topic known = last;
+  private String toBrokerTopic(String name) {
+    Topic known = lastTopic;
     if (!known.name.equals(name)) {
-      known = new Topic(name, RocketNames.topic(name));
-      last = known;
+      known = new Topic(name, RocketNames.toBrokerTopic(name));
+      lastTopic = known;
     }
-    return known.atBroker;
+    return known.nameAtBroker;
   }
 
   /**
@@ -97,11 +98,11 @@ public final class RocketMessages {
    *
    * @throws TransportException REFUSED if RocketMQ cannot store it
    */
-  public Message written(Outgoing message) {
-    Map<String, String> properties = properties(message);
-    String tag = RocketTags.written(message);
-    if (tag != null && tag.equals(message.tag()) && RocketTags.inherited(message)) {
-      properties.remove(escapedName(TAG_HEADER)); // the original had no such header
+  public Message toRocketMessage(Outgoing message) {
+    Map<String, String> properties = toProperties(message);
+    String tag = RocketTags.tagToWrite(message);
+    if (tag != null && tag.equals(message.tag()) && RocketTags.isTagInherited(message)) {
+      properties.remove(escapeName(TAG_HEADER)); // the original had no such header
     }
     int bytes = 0;
     for (Map.Entry<String, String> each : properties.entrySet()) {
@@ -113,9 +114,9 @@ public final class RocketMessages {
               .formatted(message, bytes, MAX_PROPERTY_BYTES),
           null);
     }
-    String topic = topic(message.topic());
+    String topic = toBrokerTopic(message.topic());
     try {
-      return built(message, topic, tag, properties);
+      return buildMessage(message, topic, tag, properties);
     } catch (IllegalArgumentException e) {
       throw TransportException.ofMessage(
           "%s was not sent: RocketMQ does not allow one of its headers, keys or its tag: %s"
@@ -124,25 +125,25 @@ public final class RocketMessages {
     }
   }
 
-  private Message built(
+  private Message buildMessage(
       Outgoing message, String topic, @Nullable String tag, Map<String, String> properties) {
     MessageBuilder builder =
         client
             .newMessageBuilder()
             .setTopic(topic)
-            .setMessageGroup(groupOf(message.lane()))
-            .setBody(message.body().length == 0 ? PLACEHOLDER : message.body());
+            .setMessageGroup(messageGroupOf(message.lane()))
+            .setBody(message.body().length == 0 ? PLACEHOLDER_BODY : message.body());
     properties.forEach(builder::addProperty);
     if (tag != null) {
       builder.setTag(tag);
     }
     Optional<RawMessage> raw = message.raw();
-    String keys = raw.isPresent() ? raw.get().properties().get(KEYS) : null;
+    String keys = raw.isPresent() ? raw.get().properties().get(INDEX_KEYS_PROPERTY) : null;
     if (keys != null) {
       builder.setKeys(keys.split(" "));
     } else if (raw.filter(RocketMessages::isCopy).isEmpty()
         && message.key() != null
-        && searchable(message.key())) {
+        && isIndexableKey(message.key())) {
       builder.setKeys(message.key());
     }
     return builder.build();
@@ -157,7 +158,7 @@ public final class RocketMessages {
         && raw.headers().stream().allMatch(header -> header.value().orElse(null) instanceof String);
   }
 
-  private static Map<String, String> properties(Outgoing message) {
+  private static Map<String, String> toProperties(Outgoing message) {
     Map<String, String> plain = message.raw().map(RawMessage::properties).orElse(Map.of());
     Map<String, String> properties = new LinkedHashMap<>();
     message
@@ -167,20 +168,20 @@ public final class RocketMessages {
               if (value.equals(plain.get(name))) {
                 properties.put(name, value);
               } else {
-                properties.put(escapedName(name), escapedValue(value));
+                properties.put(escapeName(name), escapeValue(value));
               }
             });
     if (message.key() != null) {
-      properties.put(KEY, escapedValue(message.key()));
+      properties.put(KEY_PROPERTY, escapeValue(message.key()));
     }
     if (message.body().length == 0) {
-      properties.put(EMPTY_BODY, "true");
+      properties.put(EMPTY_BODY_PROPERTY, "true");
     }
     return properties;
   }
 
   /** Reads a received message, delivered for the {@code attempt}-th time. */
-  public RocketDelivery read(
+  public RocketDelivery toDelivery(
       MessageView view, MessagePosition place, int attempt, SubscribedTopic topic) {
     Content content =
         new Content(
@@ -188,54 +189,57 @@ public final class RocketMessages {
             view.getKeys(),
             view.getProperties(),
             view.getMessageGroup().orElse(null),
-            bytes(view.getBody()));
-    return read(content, place, attempt, topic);
+            toByteArray(view.getBody()));
+    return toDelivery(content, place, attempt, topic);
   }
 
   /**
    * What a producer set in a message.
    *
-   * @param group the message group
+   * @param messageGroup the message group
    */
   @SuppressWarnings("ArrayRecordComponent") // passed on, never compared
   public record Content(
       @Nullable String tag,
       Collection<String> keys,
       Map<String, String> properties,
-      @Nullable String group,
+      @Nullable String messageGroup,
       byte[] body) {}
 
   /** Converts a message that did not come from a proxy. */
-  public RocketDelivery read(
+  public RocketDelivery toDelivery(
       Content content, MessagePosition place, int attempt, SubscribedTopic topic) {
     Map<String, String> headers = new LinkedHashMap<>();
     Map<String, String> beside = new HashMap<>();
     if (!content.keys.isEmpty()) {
-      beside.put(KEYS, String.join(" ", content.keys));
+      beside.put(INDEX_KEYS_PROPERTY, String.join(" ", content.keys));
     }
     Map<String, String> properties = content.properties;
     int size = 0;
     for (Map.Entry<String, String> property : properties.entrySet()) {
       String name = property.getKey();
       String value = property.getValue();
-      if (!name.equals(KEY) && !name.equals(EMPTY_BODY) && !name.startsWith(BROKERS)) {
-        headers.put(plainName(name), plainValue(value));
+      if (!name.equals(KEY_PROPERTY)
+          && !name.equals(EMPTY_BODY_PROPERTY)
+          && !name.startsWith(BROKER_PROPERTY_PREFIX)) {
+        headers.put(unescapeName(name), unescapeValue(value));
         size += name.length() + value.length();
-        if (!name.startsWith(ESCAPED_NAME) && !escapedName(name).equals(name)) {
+        if (!name.startsWith(ESCAPED_NAME_PREFIX) && !escapeName(name).equals(name)) {
           beside.put(name, value); // other clients may use this name, and a copy keeps it
         }
       }
     }
-    String tag = RocketTags.FOR_ALL.equals(content.tag) ? headers.get(TAG_HEADER) : content.tag;
+    String tag =
+        RocketTags.MATCH_ALL_TAG.equals(content.tag) ? headers.get(TAG_HEADER) : content.tag;
     if (tag != null) {
-      beside.put(TAG, tag);
+      beside.put(TAG_PROPERTY, tag);
     }
-    String group = content.group;
-    String key = key(properties.get(KEY), group);
-    byte[] body = properties.containsKey(EMPTY_BODY) ? NOTHING : content.body;
+    String group = content.messageGroup;
+    String key = readKey(properties.get(KEY_PROPERTY), group);
+    byte[] body = properties.containsKey(EMPTY_BODY_PROPERTY) ? NO_BYTES : content.body;
     return new RocketDelivery(
         topic.name(),
-        lane(group, key, place, topic.lanes()),
+        chooseLane(group, key, place, topic.lanes()),
         key,
         Collections.unmodifiableMap(headers),
         body,
@@ -254,42 +258,46 @@ public final class RocketMessages {
    */
   public record SubscribedTopic(String name, int lanes) {}
 
-  private static int lane(
+  private static int chooseLane(
       @Nullable String group, @Nullable String key, MessagePosition place, int lanes) {
     if (group == null) {
       // On a NORMAL topic the messages of a key are in all queues.
       return key == null ? place.queueNumber() % lanes : Lanes.of(key, lanes);
     }
-    return OUR_GROUP.matcher(group).matches()
+    return LANE_GROUP_PATTERN.matcher(group).matches()
         ? Integer.parseInt(group.substring(1)) % lanes
         : Lanes.of(group, lanes);
   }
 
   /** Other clients order by message group, so that is the key of their messages. */
-  private static @Nullable String key(@Nullable String ours, @Nullable String group) {
-    if (ours != null) {
-      return plainValue(ours);
+  private static @Nullable String readKey(@Nullable String keyProperty, @Nullable String group) {
+    if (keyProperty != null) {
+      return unescapeValue(keyProperty);
     }
-    return group == null || OUR_GROUP.matcher(group).matches() ? null : group;
+    return group == null || LANE_GROUP_PATTERN.matcher(group).matches() ? null : group;
   }
 
   /** Whether RocketMQ's index of keys can contain this key; the index separates keys by blanks. */
-  private static boolean searchable(String key) {
+  private static boolean isIndexableKey(String key) {
     return !key.isEmpty() && key.length() <= 128 && key.chars().allMatch(c -> c > ' ' && c < 127);
   }
 
-  private static String escapedName(String name) {
+  private static String escapeName(String name) {
     boolean ours = name.equals(StampCodec.HEADER) || name.equals(Watermark.HEADER);
-    return !ours && RESERVED.matcher(name).matches() ? ESCAPED_NAME + name : name;
+    return !ours && RESERVED_NAME_PATTERN.matcher(name).matches()
+        ? ESCAPED_NAME_PREFIX + name
+        : name;
   }
 
-  private static String plainName(String name) {
-    return name.startsWith(ESCAPED_NAME) ? name.substring(ESCAPED_NAME.length()) : name;
+  private static String unescapeName(String name) {
+    return name.startsWith(ESCAPED_NAME_PREFIX)
+        ? name.substring(ESCAPED_NAME_PREFIX.length())
+        : name;
   }
 
-  private static String escapedValue(String value) {
-    boolean plain = isPrintable(value) && !value.startsWith(ESCAPED_VALUE);
-    return plain ? value : ESCAPED_VALUE + URLEncoder.encode(value, UTF_8);
+  private static String escapeValue(String value) {
+    boolean plain = isPrintable(value) && !value.startsWith(ESCAPED_VALUE_PREFIX);
+    return plain ? value : ESCAPED_VALUE_PREFIX + URLEncoder.encode(value, UTF_8);
   }
 
   /** Whether a value has no control characters, and something else than blanks. */
@@ -305,18 +313,18 @@ public final class RocketMessages {
     return !blank;
   }
 
-  private static String plainValue(String value) {
-    if (!value.startsWith(ESCAPED_VALUE)) {
+  private static String unescapeValue(String value) {
+    if (!value.startsWith(ESCAPED_VALUE_PREFIX)) {
       return value;
     }
     try {
-      return URLDecoder.decode(value.substring(ESCAPED_VALUE.length()), UTF_8);
+      return URLDecoder.decode(value.substring(ESCAPED_VALUE_PREFIX.length()), UTF_8);
     } catch (IllegalArgumentException notOurs) {
       return value;
     }
   }
 
-  public static byte[] bytes(ByteBuffer body) {
+  public static byte[] toByteArray(ByteBuffer body) {
     byte[] bytes = new byte[body.remaining()];
     body.get(bytes);
     return bytes;

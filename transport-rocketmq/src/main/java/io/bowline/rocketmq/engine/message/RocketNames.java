@@ -11,10 +11,11 @@ import java.util.regex.Pattern;
  * client, as in {@code live%orders}. Names that begin with {@code %} are the broker's own.
  */
 public final class RocketNames {
-  private static final Pattern ALLOWED = Pattern.compile("([a-zA-Z0-9_-]+%)?[a-zA-Z0-9_-]+");
-  private static final int LONGEST_TOPIC = 127;
-  private static final int LONGEST_GROUP = 120;
-  private static final String DOT = "--";
+  private static final Pattern ALLOWED_NAME_PATTERN =
+      Pattern.compile("([a-zA-Z0-9_-]+%)?[a-zA-Z0-9_-]+");
+  private static final int MAX_TOPIC_LENGTH = 127;
+  private static final int MAX_GROUP_LENGTH = 120;
+  private static final String DOT_REPLACEMENT = "--";
 
   private RocketNames() {}
 
@@ -23,8 +24,8 @@ public final class RocketNames {
    *
    * @throws TransportException REFUSED if RocketMQ does not allow the name
    */
-  public static String topic(String topic) {
-    return checked("topic", topic, LONGEST_TOPIC);
+  public static String toBrokerTopic(String topic) {
+    return toValidBrokerName("topic", topic, MAX_TOPIC_LENGTH);
   }
 
   /**
@@ -32,18 +33,18 @@ public final class RocketNames {
    *
    * @throws TransportException REFUSED if RocketMQ does not allow the name
    */
-  public static String group(String group) {
-    return checked("group", group, LONGEST_GROUP);
+  public static String toBrokerGroup(String group) {
+    return toValidBrokerName("group", group, MAX_GROUP_LENGTH);
   }
 
   /** Converts a name at the broker back to the user's: two dashes become a dot. */
-  public static String withDots(String name) {
-    return name.replace(DOT, ".");
+  public static String fromBrokerName(String name) {
+    return name.replace(DOT_REPLACEMENT, ".");
   }
 
-  private static String checked(String what, String name, int longest) {
-    String allowed = name.replace(".", DOT);
-    if (!ALLOWED.matcher(allowed).matches() || allowed.length() > longest) {
+  private static String toValidBrokerName(String what, String name, int longest) {
+    String allowed = name.replace(".", DOT_REPLACEMENT);
+    if (!ALLOWED_NAME_PATTERN.matcher(allowed).matches() || allowed.length() > longest) {
       throw new TransportException(
           Verdict.REFUSED,
           "RocketMQ has no %s named '%s': 1 to %d letters, digits, dots, '_' and '-' are allowed"

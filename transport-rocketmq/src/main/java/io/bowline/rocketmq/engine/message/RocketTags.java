@@ -16,7 +16,7 @@ public final class RocketTags {
   /**
    * The tag at the broker of messages that must pass every filter. A header keeps the sender's tag.
    */
-  static final String FOR_ALL = "bowline-all";
+  static final String MATCH_ALL_TAG = "bowline-all";
 
   private RocketTags() {}
 
@@ -25,23 +25,23 @@ public final class RocketTags {
    *
    * @throws TransportException REFUSED if RocketMQ cannot carry it
    */
-  static @Nullable String written(Outgoing message) {
+  static @Nullable String tagToWrite(Outgoing message) {
     if (message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)) {
-      return FOR_ALL;
+      return MATCH_ALL_TAG;
     }
     String tag = message.tag();
     if (tag == null) {
-      return isReplayed(message) ? FOR_ALL : null;
+      return isReplayed(message) ? MATCH_ALL_TAG : null;
     }
     if (isAllowed(tag)) {
       return tag;
     }
-    if (message.copiesTagHeader() || inherited(message)) {
+    if (message.copiesTagHeader() || isTagInherited(message)) {
       return null; // the tag stays a header: a dead letter must not be refused for it
     }
     throw TransportException.ofMessage(
         "%s was not sent: RocketMQ allows no | and no control character in a tag, but it is '%s'; choose another"
-            .formatted(message, UserText.escaped(tag)),
+            .formatted(message, UserText.escape(tag)),
         null);
   }
 
@@ -54,23 +54,28 @@ public final class RocketTags {
     return headers.containsKey(DeadLetterHeaders.REPLAY_RUN)
         && !headers.containsKey(DeadLetterHeaders.TOPIC)
         && StampCodec.read(headers.getOrDefault(StampCodec.HEADER, ""))
-            .filter(stamp -> ReplayGroups.isOne(stamp.source()))
+            .filter(stamp -> ReplayGroups.isReplayGroup(stamp.source()))
             .isPresent();
   }
 
   /** Whether a copy has its tag from the tag of its original, and not from a header. */
-  static boolean inherited(Outgoing message) {
-    return message.raw().filter(raw -> raw.properties().containsKey(RocketMessages.TAG)).isPresent()
+  static boolean isTagInherited(Outgoing message) {
+    return message
+            .raw()
+            .filter(raw -> raw.properties().containsKey(RocketMessages.TAG_PROPERTY))
+            .isPresent()
         && !message.copiesTagHeader();
   }
 
   /** Whether the broker applies a filter: its expressions have no wildcards. */
-  public static boolean areFiltered(TagFilter filter) {
+  public static boolean isAppliedByBroker(TagFilter filter) {
     return filter.atBroker() && filter.isExact();
   }
 
-  public static String expression(TagFilter filter) {
-    return areFiltered(filter) ? String.join("||", filter.patterns()) + "||" + FOR_ALL : "*";
+  public static String toFilterExpression(TagFilter filter) {
+    return isAppliedByBroker(filter)
+        ? String.join("||", filter.patterns()) + "||" + MATCH_ALL_TAG
+        : "*";
   }
 
   private static boolean isAllowed(String tag) {

@@ -23,14 +23,15 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudge
    */
   private static final int RENEWALS_PER_SECOND = 400;
 
-  private static final int FEWEST_LEASES = 1_000;
-  private static final int MOST_LEASES = 32_000;
+  private static final int MIN_LEASES = 1_000;
+  private static final int MAX_LEASES = 32_000;
 
   /** The limits of a member with this lease and this many open receives. */
   public static Intake of(
       int maxUnsettled, Duration invisible, int receives, MemoryBudget.Share memory) {
-    long renewable = RENEWALS_PER_SECOND * InvisibleLeases.renewAfter(invisible).toMillis() / 1_000;
-    int maxLeases = (int) Math.max(FEWEST_LEASES, Math.min(MOST_LEASES, renewable));
+    long renewable =
+        RENEWALS_PER_SECOND * InvisibleLeases.renewalInterval(invisible).toMillis() / 1_000;
+    int maxLeases = (int) Math.max(MIN_LEASES, Math.min(MAX_LEASES, renewable));
     return new Intake(maxUnsettled, 2 * receives * RocketSettings.MAX_BATCH, maxLeases, memory);
   }
 
@@ -41,8 +42,8 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudge
    * @param waiting those of them that wait for a poll
    * @param stalled how many of the waiting ones are in stalled lanes
    */
-  int allowed(int unsettled, UndeliveredMessages waiting, int stalled) {
-    if (waiting.bytes() >= memory.bytes()) {
+  int remainingCapacity(int unsettled, UndeliveredMessages waiting, int stalled) {
+    if (waiting.bytes() >= memory.currentLimitBytes()) {
       return 0;
     }
     int wanted = Math.min(maxUnsettled - unsettled, readAhead - waiting.size());
@@ -50,7 +51,7 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudge
   }
 
   /** The limit that keeps all lanes from receiving, as a clause; empty if there is none. */
-  Optional<String> limitReached(int unsettled, UndeliveredMessages waiting) {
+  Optional<String> describeReachedLimit(int unsettled, UndeliveredMessages waiting) {
     if (unsettled >= maxLeases) {
       return Optional.of(
           String.format(
@@ -59,7 +60,7 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudge
                   + " for any lane",
               maxLeases));
     }
-    long mostBytes = memory.bytes();
+    long mostBytes = memory.currentLimitBytes();
     if (waiting.bytes() >= mostBytes) {
       return Optional.of(
           "this member keeps %d MiB for lanes without room, and receives nothing for any lane"

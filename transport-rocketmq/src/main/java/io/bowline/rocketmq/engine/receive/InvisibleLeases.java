@@ -22,129 +22,129 @@ final class InvisibleLeases<T> {
   private static final long NEVER = Long.MAX_VALUE;
 
   /** The most renewals in flight: more would use up their time limit in the proxy's queue. */
-  static final int MOST_RENEWING = 1_000;
+  static final int MAX_RENEWALS_IN_FLIGHT = 1_000;
 
   /** When a renewal that had to wait is considered again. */
-  private static final long AGAIN_NANOS = 50_000_000;
+  private static final long RETRY_DELAY_NANOS = 50_000_000;
 
-  private final long span;
-  private final long renewAfter;
+  private final long leaseNanos;
+  private final long renewalIntervalNanos;
   private final IdentityHashMap<T, Lease> leases = new IdentityHashMap<>();
-  private long nextDue = NEVER;
-  private long nextLook = Long.MIN_VALUE;
+  private long nextRenewalNanos = NEVER;
+  private long nextExpiryCheckNanos = Long.MIN_VALUE;
 
   private static final class Lease {
-    private long since;
+    private long startNanos;
     private boolean renewing;
     private boolean failed;
   }
 
-  InvisibleLeases(Duration span) {
-    this.span = span.toNanos();
-    renewAfter = renewAfter(span).toNanos();
+  InvisibleLeases(Duration leaseTime) {
+    this.leaseNanos = leaseTime.toNanos();
+    renewalIntervalNanos = renewalInterval(leaseTime).toNanos();
   }
 
   /** The time from one renewal to the next. */
-  static Duration renewAfter(Duration span) {
+  static Duration renewalInterval(Duration span) {
     return span.dividedBy(3);
   }
 
   /** Starts a lease, or restarts it with a new handle, which replaces the old one. */
-  void granted(T held, long now) {
+  void startLease(T held, long now) {
     Lease lease = new Lease();
-    lease.since = now;
+    lease.startNanos = now;
     leases.put(held, lease);
-    nextDue = Math.min(nextDue, now + renewAfter);
+    nextRenewalNanos = Math.min(nextRenewalNanos, now + renewalIntervalNanos);
   }
 
   /** Whether the message is certainly still invisible to others. */
-  boolean valid(T held, long now) {
+  boolean isValid(T held, long now) {
     Lease lease = leases.get(held);
-    return lease != null && !lease.failed && now - lease.since < span;
+    return lease != null && !lease.failed && now - lease.startNanos < leaseNanos;
   }
 
   /** Whether a renewal is in flight, whose answer contains a new handle. */
-  boolean renewing(T held) {
+  boolean isRenewing(T held) {
     Lease lease = leases.get(held);
     return lease != null && lease.renewing;
   }
 
   /** Returns the leases to renew now, oldest first, and marks them as being renewed. */
-  List<T> due(long now) {
-    if (now < nextDue) {
+  List<T> beginDueRenewals(long now) {
+    if (now < nextRenewalNanos) {
       return List.of();
     }
     List<Map.Entry<T, Lease>> due = new ArrayList<>();
-    int free = MOST_RENEWING;
-    nextDue = NEVER;
+    int free = MAX_RENEWALS_IN_FLIGHT;
+    nextRenewalNanos = NEVER;
     for (Map.Entry<T, Lease> each : leases.entrySet()) {
       Lease lease = each.getValue();
       if (lease.renewing) {
         free--;
-      } else if (!lease.failed && now - lease.since < span) {
-        if (now - lease.since >= renewAfter) {
+      } else if (!lease.failed && now - lease.startNanos < leaseNanos) {
+        if (now - lease.startNanos >= renewalIntervalNanos) {
           due.add(Map.entry(each.getKey(), lease));
         } else {
-          nextDue = Math.min(nextDue, lease.since + renewAfter);
+          nextRenewalNanos = Math.min(nextRenewalNanos, lease.startNanos + renewalIntervalNanos);
         }
       }
     }
-    due.sort(Comparator.comparingLong(each -> each.getValue().since - now));
+    due.sort(Comparator.comparingLong(each -> each.getValue().startNanos - now));
     if (due.size() > free) {
       due = due.subList(0, free);
-      nextDue = Math.min(nextDue, now + AGAIN_NANOS);
+      nextRenewalNanos = Math.min(nextRenewalNanos, now + RETRY_DELAY_NANOS);
     }
     due.forEach(each -> each.getValue().renewing = true);
     return due.stream().map(Map.Entry::getKey).toList();
   }
 
   /** The time until the next renewal, in nanoseconds; 0 if one is due. */
-  long untilDue(long now) {
-    return nextDue == NEVER ? NEVER : Math.max(0, nextDue - now);
+  long nanosUntilNextRenewal(long now) {
+    return nextRenewalNanos == NEVER ? NEVER : Math.max(0, nextRenewalNanos - now);
   }
 
   /** A renewal that was requested at this time succeeded. Ignored if the lease has ended. */
-  void renewed(T held, long asked) {
+  void onRenewed(T held, long requestedAtNanos) {
     Lease lease = leases.get(held);
     if (lease != null && lease.renewing) {
       lease.renewing = false;
-      lease.since = asked;
-      nextDue = Math.min(nextDue, asked + renewAfter);
+      lease.startNanos = requestedAtNanos;
+      nextRenewalNanos = Math.min(nextRenewalNanos, requestedAtNanos + renewalIntervalNanos);
     }
   }
 
   /** A renewal that was due was not requested or may be repeated; it is due again in a moment. */
-  void postponed(T held, long now) {
+  void postponeRenewal(T held, long now) {
     Lease lease = leases.get(held);
     if (lease != null) {
       lease.renewing = false;
-      nextDue = Math.min(nextDue, now + AGAIN_NANOS);
+      nextRenewalNanos = Math.min(nextRenewalNanos, now + RETRY_DELAY_NANOS);
     }
   }
 
   /** A renewal failed, so the lease is given up. */
-  void failed(T held) {
+  void onRenewalFailed(T held) {
     Lease lease = leases.get(held);
     if (lease != null) {
       lease.renewing = false;
       lease.failed = true;
-      nextLook = Long.MIN_VALUE;
+      nextExpiryCheckNanos = Long.MIN_VALUE;
     }
   }
 
   /**
    * Returns leases that failed or expired, each once. An expired one may be returned up to a tenth
-   * of its length late; {@link #valid} is exact.
+   * of its length late; {@link #isValid} is exact.
    */
-  List<T> lost(long now) {
-    if (now < nextLook) {
+  List<T> removeLost(long now) {
+    if (now < nextExpiryCheckNanos) {
       return List.of();
     }
-    nextLook = now + span / 10;
+    nextExpiryCheckNanos = now + leaseNanos / 10;
     List<T> lost = new ArrayList<>();
     leases.forEach(
         (held, lease) -> {
-          if (lease.failed || now - lease.since >= span) {
+          if (lease.failed || now - lease.startNanos >= leaseNanos) {
             lost.add(held);
           }
         });
@@ -153,7 +153,7 @@ final class InvisibleLeases<T> {
   }
 
   /** Ends a lease, because the message was settled. */
-  void ended(T held) {
+  void endLease(T held) {
     leases.remove(held);
   }
 }

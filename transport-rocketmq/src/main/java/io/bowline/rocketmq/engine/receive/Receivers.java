@@ -35,36 +35,36 @@ import org.jspecify.annotations.Nullable;
  * busy one. Thread-safe.
  */
 public final class Receivers {
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+  private static final Duration FIRST_BACKOFF = Duration.ofMillis(100);
+  private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
   /** After this many failures in a row at every master, the connection counts as lost. */
-  private static final int LOST_AFTER = 2;
+  private static final int FAILURES_UNTIL_LOST = 2;
 
   /** The result of one receive. */
-  record Batch(List<MessageView> views, long receivedAt) {}
+  record Batch(List<MessageView> views, long receivedAtNanos) {}
 
   /**
    * How much is asked of each master.
    *
-   * @param receives the most receives that are open at the same time
-   * @param batch the most messages of one receive
-   * @param prepared the masters at which the group was prepared before the member joined
+   * @param maxOpenReceives the most receives that are open at the same time
+   * @param batchSize the most messages of one receive
+   * @param isMasterPrepared the masters at which the group was prepared before the member joined
    */
-  public record Plan(int receives, int batch, Predicate<String> prepared) {}
+  public record Plan(int maxOpenReceives, int batchSize, Predicate<String> isMasterPrepared) {}
 
   private static final class Master {
     /** How many receives may be open at this master: one while it is idle. */
-    private int width = 1;
+    private int allowedReceives = 1;
 
-    private int open;
+    private int openReceives;
 
     /** How many messages the open receives at this master ask for. */
-    private int asked;
+    private int requestedMessages;
 
     private boolean paused;
-    private final Backoff pauses = Backoff.doubling(FIRST_PAUSE, LONGEST_PAUSE);
-    private int failures;
+    private final Backoff backoff = Backoff.doubling(FIRST_BACKOFF, MAX_BACKOFF);
+    private int consecutiveFailures;
     private @Nullable String failure;
   }
 
@@ -74,23 +74,23 @@ public final class Receivers {
   private final ConsumingConnection connection;
   private final Workers workers;
   private final Map<String, Master> masters = new HashMap<>();
-  private final Set<String> prepared = ConcurrentHashMap.newKeySet();
+  private final Set<String> preparedMasters = ConcurrentHashMap.newKeySet();
 
   /**
    * The batches that wait for the polling thread. Each master adds at most as many messages as the
    * member wants.
    */
-  private final BlockingQueue<Batch> inbox = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Batch> receivedBatches = new LinkedBlockingQueue<>();
 
-  private int room;
+  private int wantedMessages;
 
   /** The messages that have arrived, and that the polling thread has not counted yet. */
-  private int uncounted;
+  private int uncountedMessages;
 
-  private int open;
+  private int totalOpenReceives;
   private boolean stopped;
-  private volatile long failedAt = System.nanoTime();
-  private volatile @Nullable TransportException broken;
+  private volatile long lastFailureNanos = System.nanoTime();
+  private volatile @Nullable TransportException fatalFailure;
 
   public Receivers(
       RocketMember member,
@@ -106,18 +106,18 @@ public final class Receivers {
   }
 
   /** The next batch; null if none arrives in this time. */
-  @Nullable Batch next(long nanos) throws InterruptedException {
-    return inbox.poll(nanos, TimeUnit.NANOSECONDS);
+  @Nullable Batch pollBatch(long nanos) throws InterruptedException {
+    return receivedBatches.poll(nanos, TimeUnit.NANOSECONDS);
   }
 
   /** A batch that has already arrived; null if there is none. */
-  @Nullable Batch next() {
-    return inbox.poll();
+  @Nullable Batch pollBatch() {
+    return receivedBatches.poll();
   }
 
   /** Ends a wait for the next batch, by an empty one. */
   public void wake() {
-    inbox.add(new Batch(List.of(), System.nanoTime()));
+    receivedBatches.add(new Batch(List.of(), System.nanoTime()));
   }
 
   /**
@@ -125,98 +125,108 @@ public final class Receivers {
    *
    * @param counted the messages that the polling thread has counted since its last call
    */
-  synchronized void allow(int more, int counted) {
-    room = more;
-    uncounted -= counted;
+  synchronized void updateDemand(int more, int counted) {
+    wantedMessages = more;
+    uncountedMessages -= counted;
     receiveMore();
   }
 
   /** Why a master cannot be read; empty if all can. */
-  synchronized Optional<String> failure() {
-    Placement placement = route.latest();
-    List<String> absent = placement.home().without(placement.route().readable().keySet());
-    if (!absent.isEmpty() || placement.route().readable().isEmpty()) {
+  synchronized Optional<String> describeFailure() {
+    Placement placement = route.latestPlacement();
+    List<String> absent =
+        placement.homeLayout().mastersMissingFrom(placement.route().readableQueues().keySet());
+    if (!absent.isEmpty() || placement.route().readableQueues().isEmpty()) {
       return Optional.of(
           "the masters %s of %s are absent or not readable, and their messages wait; check those brokers"
-              .formatted(absent, member.who()));
+              .formatted(absent, member.topicAndGroup()));
     }
     return masters.values().stream().map(each -> each.failure).filter(Objects::nonNull).findAny();
   }
 
   /** Why no more messages can arrive; null if they can. */
-  @Nullable TransportException broken() {
-    return broken;
+  @Nullable TransportException fatalFailure() {
+    return fatalFailure;
   }
 
   /** When a receive last failed, by {@link System#nanoTime}; initially the time of creation. */
-  long failedAt() {
-    return failedAt;
+  long lastFailureNanos() {
+    return lastFailureNanos;
   }
 
-  /** Stops fetching. An open receive may still return messages, until {@link #ended}. */
+  /**
+   * Stops fetching. An open receive may still return messages, until {@link #awaitReceivesEnded}.
+   */
   synchronized void stop() {
     stopped = true;
     connection.answered(this);
   }
 
   /** Waits until no more messages can arrive; false if that took too long. */
-  synchronized boolean ended(Duration within) throws InterruptedException {
-    long end = System.nanoTime() + within.toNanos();
-    while (open > 0 && end - System.nanoTime() > 0) {
+  synchronized boolean awaitReceivesEnded(Duration timeout) throws InterruptedException {
+    long end = System.nanoTime() + timeout.toNanos();
+    while (totalOpenReceives > 0 && end - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
-    return open == 0;
+    return totalOpenReceives == 0;
   }
 
   private void receiveMore() {
     if (stopped) {
       return;
     }
-    Map<String, MessageQueue> readable = route.latest().route().readable();
+    Map<String, MessageQueue> readable = route.latestPlacement().route().readableQueues();
     if (readable.isEmpty()) {
-      route.doubt();
+      route.markPossiblyStale();
     }
     if (masters.keySet().retainAll(readable.keySet())) {
-      failedAt = System.nanoTime(); // the master may return without its last acks
+      lastFailureNanos = System.nanoTime(); // the master may return without its last acks
     }
     readable.forEach(
         (name, queue) -> {
           Master master = masters.computeIfAbsent(name, any -> new Master());
-          while (!master.paused && master.open < master.width && room - uncounted > master.asked) {
-            receive(master, queue, Math.min(plan.batch, room - uncounted - master.asked));
+          while (!master.paused
+              && master.openReceives < master.allowedReceives
+              && wantedMessages - uncountedMessages > master.requestedMessages) {
+            startReceive(
+                master,
+                queue,
+                Math.min(
+                    plan.batchSize, wantedMessages - uncountedMessages - master.requestedMessages));
           }
         });
   }
 
-  private void receive(Master master, MessageQueue queue, int most) {
-    open++;
-    master.open++;
-    master.asked += most;
+  private void startReceive(Master master, MessageQueue queue, int maxMessages) {
+    totalOpenReceives++;
+    master.openReceives++;
+    master.requestedMessages += maxMessages;
     String name = queue.getBroker().getName();
     var unused =
-        prepare(name)
-            .thenComposeAsync(done -> member.consumer().receive(queue, most), workers.callbacks)
+        ensureGroupPrepared(name)
+            .thenComposeAsync(
+                done -> member.consumer().receive(queue, maxMessages), workers.callbackExecutor)
             .whenCompleteAsync(
                 (views, failure) -> {
                   synchronized (this) {
-                    open--;
-                    master.open--;
-                    master.asked -= most;
+                    totalOpenReceives--;
+                    master.openReceives--;
+                    master.requestedMessages -= maxMessages;
                     if (failure == null) {
-                      answered(master, views);
+                      onReceived(master, views);
                     } else {
-                      failed(name, master, RocketVerdicts.unwrapped(failure));
+                      onReceiveFailed(name, master, RocketVerdicts.unwrap(failure));
                     }
                     notifyAll();
                     receiveMore();
                   }
                 },
-                workers.callbacks);
+                workers.callbackExecutor);
   }
 
   /** At a master that is new to the group, a proxy would skip the messages that are stored. */
-  private CompletableFuture<Void> prepare(String master) {
-    if (plan.prepared.test(master) || prepared.contains(master)) {
+  private CompletableFuture<Void> ensureGroupPrepared(String master) {
+    if (plan.isMasterPrepared.test(master) || preparedMasters.contains(master)) {
       return CompletableFuture.completedFuture(null);
     }
     return member
@@ -230,52 +240,63 @@ public final class Receivers {
                     "the name server (namesrv) does not report this master of the topic, so the"
                         + " group's start there cannot be verified");
               }
-              prepared.add(master);
+              preparedMasters.add(master);
             });
   }
 
-  private void answered(Master master, List<MessageView> views) {
+  private void onReceived(Master master, List<MessageView> views) {
     master.failure = null;
-    master.failures = 0;
-    master.pauses.reset();
-    master.width = views.isEmpty() ? Math.max(1, master.width - 1) : plan.receives;
+    master.consecutiveFailures = 0;
+    master.backoff.reset();
+    master.allowedReceives =
+        views.isEmpty() ? Math.max(1, master.allowedReceives - 1) : plan.maxOpenReceives;
     connection.answered(this);
     if (!views.isEmpty()) {
-      uncounted += views.size();
-      inbox.add(new Batch(views, System.nanoTime()));
+      uncountedMessages += views.size();
+      receivedBatches.add(new Batch(views, System.nanoTime()));
     }
   }
 
-  private void failed(String name, Master master, Throwable cause) {
-    String what = RocketVerdicts.described(cause);
-    failedAt = System.nanoTime();
+  private void onReceiveFailed(String name, Master master, Throwable cause) {
+    String what = RocketVerdicts.describe(cause);
+    lastFailureNanos = System.nanoTime();
     if (cause instanceof Error || member.consumer().isFatal(cause)) {
-      broken =
+      fatalFailure =
           new TransportException(
-              Verdict.REFUSED, "Receiving for " + member.who() + " cannot go on: " + what, cause);
+              Verdict.REFUSED,
+              "Receiving for " + member.topicAndGroup() + " cannot go on: " + what,
+              cause);
       stop();
     }
     if (stopped || master.paused) {
       return;
     }
-    master.failures++;
+    master.consecutiveFailures++;
     master.failure =
         "receiving for %s fails in all lanes of %s and is retried: %s; check the proxy, the brokers and the group"
-            .formatted(member.who(), name, what);
-    route.doubt();
+            .formatted(member.topicAndGroup(), name, what);
+    route.markPossiblyStale();
     if (RocketVerdicts.isGroupMissing(cause)) {
       member.correctGroup();
     }
-    if (masters.values().stream().allMatch(each -> each.failures >= LOST_AFTER)) {
+    if (masters.values().stream()
+        .allMatch(each -> each.consecutiveFailures >= FAILURES_UNTIL_LOST)) {
       connection.unanswered(this, "receiving fails: " + what);
     }
-    member.warn("receive", "Cannot receive for {} from {}, retrying: {}", member.who(), name, what);
-    master.width = 1;
+    member.warnOncePerMinute(
+        "receive",
+        "Cannot receive for {} from {}, retrying: {}",
+        member.topicAndGroup(),
+        name,
+        what);
+    master.allowedReceives = 1;
     master.paused = true;
-    workers.after(Duration.ofNanos(master.pauses.failed(System.nanoTime())), () -> resume(master));
+    workers.runAfter(
+        Duration.ofNanos(master.backoff.recordFailure(System.nanoTime())),
+        () -> resumeReceiving(master));
   }
 
-  private synchronized void resume(Master master) {
+  private synchronized void resumeReceiving(Master master) {
     master.paused = false;
     receiveMore();
   }

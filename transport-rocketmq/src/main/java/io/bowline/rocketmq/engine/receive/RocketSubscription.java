@@ -41,26 +41,26 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocketSubscription implements Subscription, LanePausing, LossFacts {
   private static final Logger log = LoggerFactory.getLogger(RocketSubscription.class);
-  private static final int REMEMBERED_LOSSES = 256;
-  private static final String HELD_RETRIES =
+  private static final int MAX_REMEMBERED_LOSSES = 256;
+  private static final String RETRY_TOPIC_BLOCKED_REASON =
       "its RocketMQ retry topic delivers nothing more until its batch is settled";
 
   private final RocketMember member;
   private final Receivers receivers;
   private final Intake intake;
-  private final GroupNews news;
-  private final LaneListener lanes;
+  private final GroupNews groupNews;
+  private final LaneListener laneListener;
   private final RocketMessages messages;
   private final UnsettledMessages heldMessages = new UnsettledMessages();
   private final InvisibleLeases<Held> leases;
   private final Settlements settlements;
-  private boolean assigned;
+  private boolean lanesAssigned;
 
   /** The held messages that are not accepted. */
-  private int unsettled;
+  private int unsettledCount;
 
   /** The messages taken from the receivers since their permits were last set. */
-  private int takenIn;
+  private int receivedSinceLastDemand;
 
   /**
    * Whether all messages so far were delivered in order; RocketMQ does not report it for a group.
@@ -71,15 +71,15 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    * Whether a message of a retry topic was handed out. Such a message is delivered outside the
    * order of its lane.
    */
-  private boolean retried;
+  private boolean retryDelivered;
 
   /**
    * Whether a numbered message came from a NORMAL topic, where a lane is spread over all queues.
    */
-  private boolean scattered;
+  private boolean sawNormalTopicMessage;
 
   /** The latest reported losses: the watch and each redelivery can show the same one. */
-  private final Deque<Loss> reported = new ArrayDeque<>();
+  private final Deque<Loss> reportedLosses = new ArrayDeque<>();
 
   private boolean closed;
 
@@ -87,23 +87,23 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       RocketMember member,
       Receivers receivers,
       Intake intake,
-      GroupNews news,
+      GroupNews groupNews,
       RocketMessages messages,
-      LaneListener lanes) {
+      LaneListener laneListener) {
     this.member = member;
     this.receivers = receivers;
     this.intake = intake;
-    this.news = news;
+    this.groupNews = groupNews;
     this.messages = messages;
-    this.lanes = lanes;
-    leases = new InvisibleLeases<>(member.invisible());
+    this.laneListener = laneListener;
+    leases = new InvisibleLeases<>(member.invisibleTime());
     settlements = new Settlements(member, heldMessages, leases);
   }
 
   public void start() {
-    allowMore(0);
-    intake.memory().count(heldMessages.waiting()::bytes);
-    log.info("Reading {} with {}", member.who(), member.invisible());
+    updateDemand(0);
+    intake.memory().trackUsage(heldMessages.undelivered()::bytes);
+    log.info("Reading {} with {}", member.topicAndGroup(), member.invisibleTime());
   }
 
   @Override
@@ -115,54 +115,54 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
     assignLanes();
     long end = System.nanoTime() + timeout.toNanos();
-    tend();
-    List<Delivery> deliveries = handedOut(max, room);
-    while (max > 0 && deliveries.isEmpty() && awaitSomething(room, end)) {
-      tend();
-      deliveries = handedOut(max, room);
+    processPendingWork();
+    List<Delivery> deliveries = handOut(max, room);
+    while (max > 0 && deliveries.isEmpty() && awaitMessageOrRenewal(room, end)) {
+      processPendingWork();
+      deliveries = handOut(max, room);
     }
     if (deliveries.isEmpty()) {
-      settlements.flush();
+      settlements.awaitAcks();
     } else {
-      settlements.flushIfMany();
+      settlements.awaitAcksIfTooMany();
     }
     failIfBroken(deliveries);
     return deliveries;
   }
 
   private void assignLanes() {
-    if (!assigned) {
-      assigned = true;
+    if (!lanesAssigned) {
+      lanesAssigned = true;
       Set<Integer> all =
           IntStream.range(0, member.topic().lanes()).boxed().collect(Collectors.toSet());
-      lanes.assigned(all);
+      laneListener.assigned(all);
     }
   }
 
   private void failIfBroken(List<Delivery> deliveries) {
-    TransportException broken = receivers.broken();
+    TransportException broken = receivers.fatalFailure();
     if (broken != null && deliveries.isEmpty()) {
       throw broken;
     }
   }
 
   /** Waits until a message arrives, or a renewal is due; false if the time is over. */
-  private boolean awaitSomething(IntUnaryOperator room, long end) {
+  private boolean awaitMessageOrRenewal(IntUnaryOperator room, long deadlineNanos) {
     long now = System.nanoTime();
-    long left = end - now;
-    if (left <= 0 || receivers.broken() != null || Thread.currentThread().isInterrupted()) {
+    long left = deadlineNanos - now;
+    if (left <= 0 || receivers.fatalFailure() != null || Thread.currentThread().isInterrupted()) {
       return false;
     }
-    long ready = news.retries().hasNext(room) ? 0 : Long.MAX_VALUE;
-    if (heldMessages.waiting().size() > 0) {
+    long ready = groupNews.retryBatch().hasNext(room) ? 0 : Long.MAX_VALUE;
+    if (heldMessages.undelivered().size() > 0) {
       ready = Math.min(ready, UndeliveredMessages.STALLED_AFTER.toNanos());
     }
-    long due = Math.min(ready, leases.untilDue(now));
+    long due = Math.min(ready, leases.nanosUntilNextRenewal(now));
     try {
-      long wait = Math.max(1, Math.min(left, Math.min(due, settlements.untilAgain(now))));
-      Receivers.Batch batch = receivers.next(wait);
+      long wait = Math.max(1, Math.min(left, Math.min(due, settlements.nanosUntilAckRetry(now))));
+      Receivers.Batch batch = receivers.pollBatch(wait);
       if (batch != null) {
-        takeIn(batch);
+        registerBatch(batch);
       }
       return true;
     } catch (InterruptedException e) {
@@ -175,79 +175,81 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    * Handles answers, received messages, lost leases, renewals, and acknowledgements that failed
    * before.
    */
-  private void tend() {
+  private void processPendingWork() {
     reportLosses();
-    uncount(settlements.answers());
-    for (Receivers.Batch batch = receivers.next(); batch != null; batch = receivers.next()) {
-      takeIn(batch);
+    removeFromUnsettledCount(settlements.processAnswers());
+    for (Receivers.Batch batch = receivers.pollBatch();
+        batch != null;
+        batch = receivers.pollBatch()) {
+      registerBatch(batch);
     }
     long now = System.nanoTime();
-    for (Held lost : leases.lost(now)) {
-      member.warn(
+    for (Held lost : leases.removeLost(now)) {
+      member.warnOncePerMinute(
           "lost",
           "{} at {} will be redelivered: its lease of {} expired without a renewal",
-          member.who(),
-          lost.place,
-          member.invisible());
-      forget(heldMessages.lose(lost));
+          member.topicAndGroup(),
+          lost.position,
+          member.invisibleTime());
+      endLeases(heldMessages.onLeaseLost(lost));
     }
-    settlements.renew(now);
-    settlements.again(now);
-    settlements.send();
+    settlements.renewDueLeases(now);
+    settlements.retryAcksIfDue(now);
+    settlements.sendAcks();
   }
 
   private void reportLosses() {
-    for (Loss loss = news.nextLoss(); loss != null; loss = news.nextLoss()) {
-      report(loss);
+    for (Loss loss = groupNews.nextLoss(); loss != null; loss = groupNews.nextLoss()) {
+      reportLossOnce(loss);
     }
   }
 
-  private void report(Loss loss) {
-    if (!reported.contains(loss)) {
-      if (reported.size() == REMEMBERED_LOSSES) {
-        reported.removeFirst();
+  private void reportLossOnce(Loss loss) {
+    if (!reportedLosses.contains(loss)) {
+      if (reportedLosses.size() == MAX_REMEMBERED_LOSSES) {
+        reportedLosses.removeFirst();
       }
-      reported.add(loss);
-      lanes.missed(loss);
+      reportedLosses.add(loss);
+      laneListener.missed(loss);
     }
   }
 
-  private void takeIn(Receivers.Batch batch) {
+  private void registerBatch(Receivers.Batch batch) {
     List<Held> accepted = new ArrayList<>();
     Set<String> queues = new HashSet<>();
-    takenIn += batch.views().size();
+    receivedSinceLastDemand += batch.views().size();
     for (MessageView view : batch.views()) {
-      MessagePosition.Popped popped = MessagePosition.of(view);
+      MessagePosition.Popped popped = MessagePosition.fromReceiptHandle(view);
       if (ordered && !popped.ordered()) {
         ordered = false;
         member.correctGroup();
       }
-      if (queues.add(popped.place().queue())) {
+      if (queues.add(popped.position().queue())) {
         checkSkipped(popped);
       }
-      checkAcknowledged(popped.place(), batch.receivedAt());
+      checkAcknowledged(popped.position(), batch.receivedAtNanos());
       RocketDelivery read =
-          messages.read(view, popped.place(), view.getDeliveryAttempt(), member.topic());
+          messages.toDelivery(view, popped.position(), view.getDeliveryAttempt(), member.topic());
       if (view.getMessageGroup().isEmpty()) {
-        read = ungrouped(read, popped);
+        read = orderUngroupedMessage(read, popped);
       }
       UnsettledMessages.Arrival arrival =
-          heldMessages.arrived(popped, view, read, batch.receivedAt());
-      Held held = heldMessages.at(popped.place());
+          heldMessages.addReceived(popped, view, read, batch.receivedAtNanos());
+      Held held = heldMessages.findAt(popped.position());
       if (held == null) {
-        throw new IllegalStateException("Not held after its arrival: " + popped.place());
+        throw new IllegalStateException("Not held after its arrival: " + popped.position());
       }
-      leases.granted(held, batch.receivedAt());
+      leases.startLease(held, batch.receivedAtNanos());
       if (arrival != UnsettledMessages.Arrival.KNOWN) {
-        unsettled++;
+        unsettledCount++;
       }
       if (held.state == State.ACCEPTED) {
         accepted.add(held);
       }
     }
-    forget(heldMessages.leftOut());
-    uncount(accepted);
-    accepted.forEach(settlements::accepted);
+    endLeases(heldMessages.dropSuperseded());
+    removeFromUnsettledCount(accepted);
+    accepted.forEach(settlements::acknowledgeAccepted);
   }
 
   /**
@@ -255,11 +257,11 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    * by selecting their queue. Those of Bowline are from a NORMAL topic, and their queue is
    * arbitrary.
    */
-  private RocketDelivery ungrouped(RocketDelivery read, MessagePosition.Popped popped) {
+  private RocketDelivery orderUngroupedMessage(RocketDelivery read, MessagePosition.Popped popped) {
     boolean ours =
         read.headers().containsKey(StampCodec.HEADER)
             || read.headers().containsKey(Watermark.HEADER);
-    scattered |= ours;
+    sawNormalTopicMessage |= ours;
     return !ours && read.key() == null && popped.ordered() ? read.inQueueOrder() : read;
   }
 
@@ -268,54 +270,58 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    * filter may have left out the others.
    */
   private void checkSkipped(MessagePosition.Popped first) {
-    MessagePosition place = first.place();
-    if (first.from() < place.offset() && !member.filtered()) {
-      report(QueueLosses.retention(member.topic(), place.queue(), first.from(), place.offset()));
+    MessagePosition place = first.position();
+    if (first.groupOffset() < place.offset() && !member.filtered()) {
+      reportLossOnce(
+          QueueLosses.byRetention(
+              member.topic(), place.queue(), first.groupOffset(), place.offset()));
     }
   }
 
   /** Decides about a message that is redelivered although it was acknowledged, and logs it. */
   private void checkAcknowledged(MessagePosition place, long receivedAt) {
-    if (heldMessages.forgetIfReset(place, receivedAt, receivers.failedAt())) {
-      member.warn(
+    if (heldMessages.forgetIfReset(place, receivedAt, receivers.lastFailureNanos())) {
+      member.warnOncePerMinute(
           "reset",
           "The position of {} was reset: {} and others are processed again",
-          member.who(),
+          member.topicAndGroup(),
           place);
     } else if (heldMessages.isConfirmed(place)) {
-      member.warn(
+      member.warnOncePerMinute(
           "again",
           "{} of {} was redelivered after its acknowledgement, and is skipped, as after a crash"
               + " of the broker. If the group's position was reset, restart this consumer to"
               + " process such messages again",
           place,
-          member.who());
+          member.topicAndGroup());
     }
   }
 
-  private List<Delivery> handedOut(int max, IntUnaryOperator room) {
+  private List<Delivery> handOut(int max, IntUnaryOperator room) {
     long now = System.nanoTime();
-    List<Delivery> deliveries = news.retries().next(max, room);
+    List<Delivery> deliveries = groupNews.retryBatch().handOut(max, room);
     if (deliveries.isEmpty()) {
-      heldMessages.next(max, room, now).forEach(held -> deliveries.add(held.delivery));
+      heldMessages.handOut(max, room, now).forEach(held -> deliveries.add(held.delivery));
     } else {
-      retried = true;
+      retryDelivered = true;
     }
-    allowMore(max == 0 ? 0 : toReadPast(room, now));
+    updateDemand(max == 0 ? 0 : countStalledToReadPast(room, now));
     return deliveries;
   }
 
   /** The messages of stalled lanes, if another lane could take what lies behind them. */
-  private int toReadPast(IntUnaryOperator room, long now) {
-    int stalled = heldMessages.waiting().stalled(room, now);
+  private int countStalledToReadPast(IntUnaryOperator room, long now) {
+    int stalled = heldMessages.undelivered().countInStalledLanes(room, now);
     return stalled > 0 && IntStream.range(0, laneCount()).map(room).anyMatch(free -> free > 0)
         ? stalled
         : 0;
   }
 
-  private void allowMore(int stalled) {
-    receivers.allow(intake.allowed(unsettled, heldMessages.waiting(), stalled), takenIn);
-    takenIn = 0;
+  private void updateDemand(int stalled) {
+    receivers.updateDemand(
+        intake.remainingCapacity(unsettledCount, heldMessages.undelivered(), stalled),
+        receivedSinceLastDemand);
+    receivedSinceLastDemand = 0;
   }
 
   @Override
@@ -326,12 +332,16 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   @Override
   public Optional<String> laneLimit(int lane) {
     return intake
-        .limitReached(unsettled, heldMessages.waiting())
-        .or(() -> heldMessages.queueHeldBy(lane).map(RocketSubscription::heldQueue))
-        .or(() -> news.retries().waitsFor(lane) ? Optional.of(HELD_RETRIES) : Optional.empty());
+        .describeReachedLimit(unsettledCount, heldMessages.undelivered())
+        .or(() -> heldMessages.queueBlockedBy(lane).map(RocketSubscription::describeBlockedQueue))
+        .or(
+            () ->
+                groupNews.retryBatch().hasUnacceptedInLane(lane)
+                    ? Optional.of(RETRY_TOPIC_BLOCKED_REASON)
+                    : Optional.empty());
   }
 
-  private static String heldQueue(String queue) {
+  private static String describeBlockedQueue(String queue) {
     return "its RocketMQ queue "
         + queue
         + " delivers nothing more, also of its other lanes, until its batch is settled";
@@ -339,56 +349,56 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   @Override
   public Optional<String> readFailure() {
-    return receivers.failure();
+    return receivers.describeFailure();
   }
 
   @Override
   public boolean accept(Delivery delivery) {
-    Held held = stillOurs(delivery);
+    Held held = findLeasedOrDrop(delivery);
     if (held == null) {
-      return news.retries().accept(delivery);
+      return groupNews.retryBatch().accept(delivery);
     }
     heldMessages.accept(held);
-    uncount(List.of(held));
-    if (heldMessages.behindLost(held)) {
-      heldMessages.end(held);
-      leases.ended(held);
+    removeFromUnsettledCount(List.of(held));
+    if (heldMessages.isBehindLostMessage(held)) {
+      heldMessages.remove(held);
+      leases.endLease(held);
     } else {
-      settlements.accepted(held);
+      settlements.acknowledgeAccepted(held);
     }
     return true;
   }
 
   /** Whether this member could still accept a delivery. */
   public boolean isUnsettled(Delivery delivery) {
-    return stillOurs(delivery) != null || news.retries().isOut(delivery);
+    return findLeasedOrDrop(delivery) != null || groupNews.retryBatch().isUnsettled(delivery);
   }
 
   /** The held message of a delivery; null, and dropped, if it is settled or lost. */
-  private @Nullable Held stillOurs(Delivery delivery) {
-    Held held = delivery instanceof RocketDelivery ours ? heldMessages.out(ours) : null;
+  private @Nullable Held findLeasedOrDrop(Delivery delivery) {
+    Held held = delivery instanceof RocketDelivery ours ? heldMessages.findHandedOut(ours) : null;
     if (held == null || closed) {
       return null;
     }
-    if (leases.valid(held, System.nanoTime())) {
+    if (leases.isValid(held, System.nanoTime())) {
       return held;
     }
-    forget(heldMessages.lose(held));
-    heldMessages.end(held);
-    forget(List.of(held));
+    endLeases(heldMessages.onLeaseLost(held));
+    heldMessages.remove(held);
+    endLeases(List.of(held));
     return null;
   }
 
-  private void forget(List<Held> ended) {
-    ended.forEach(leases::ended);
-    uncount(ended);
+  private void endLeases(List<Held> ended) {
+    ended.forEach(leases::endLease);
+    removeFromUnsettledCount(ended);
   }
 
-  private void uncount(List<Held> settled) {
+  private void removeFromUnsettledCount(List<Held> settled) {
     for (Held each : settled) {
-      if (each.counted) {
-        each.counted = false;
-        unsettled--;
+      if (each.countedAsUnsettled) {
+        each.countedAsUnsettled = false;
+        unsettledCount--;
       }
     }
   }
@@ -405,7 +415,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   @Override
   public boolean deliversInTurns() {
-    return ordered && !retried && !scattered;
+    return ordered && !retryDelivered && !sawNormalTopicMessage;
   }
 
   /**
@@ -414,7 +424,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   @Override
   public Duration maxLateness() {
-    return USUAL_LATENESS.plus(member.invisible());
+    return USUAL_LATENESS.plus(member.invisibleTime());
   }
 
   @Override
@@ -437,20 +447,22 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     receivers.stop();
     boolean interrupted = Thread.interrupted();
     try {
-      news.close(member.closeWithin());
-      if (!receivers.ended(member.closeWithin())) {
-        log.warn("{}: a receive did not end in {}", member.who(), member.closeWithin());
+      groupNews.close(member.closeTimeout());
+      if (!receivers.awaitReceivesEnded(member.closeTimeout())) {
+        log.warn("{}: a receive did not end in {}", member.topicAndGroup(), member.closeTimeout());
       }
     } catch (InterruptedException e) {
       interrupted = true;
     }
     try {
-      for (Receivers.Batch batch = receivers.next(); batch != null; batch = receivers.next()) {
-        takeIn(batch);
+      for (Receivers.Batch batch = receivers.pollBatch();
+          batch != null;
+          batch = receivers.pollBatch()) {
+        registerBatch(batch);
       }
       reportLosses();
-      int handedBack = settlements.handBack();
-      log.info("Left {}, returned {} messages", member.who(), handedBack);
+      int handedBack = settlements.returnHeldMessages();
+      log.info("Left {}, returned {} messages", member.topicAndGroup(), handedBack);
     } finally {
       member.consumer().close(); // else heartbeats keep the member in the group
       if (interrupted) {

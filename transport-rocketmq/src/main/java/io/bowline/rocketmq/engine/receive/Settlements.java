@@ -25,19 +25,23 @@ import org.jspecify.annotations.Nullable;
  * everything else happens on the polling thread.
  */
 final class Settlements {
-  private static final Duration FLUSH_WITHIN = Duration.ofSeconds(3);
-  private static final Duration AGAIN_AFTER = Duration.ofMillis(200);
+  private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
-  private static final int MOST_FLYING = 1_000;
+  private static final int MAX_ACKS_IN_FLIGHT = 1_000;
 
   /**
    * Makes a message visible practically at once. It is not zero, which some proxies treat as
    * missing.
    */
-  private static final Duration VISIBLE_NOW = Duration.ofMillis(1);
+  private static final Duration MIN_INVISIBLE_TIME = Duration.ofMillis(1);
 
   private record Answer(
-      Held held, MessageView view, boolean renewal, long asked, @Nullable Throwable failure) {}
+      Held held,
+      MessageView view,
+      boolean isRenewal,
+      long requestedAtNanos,
+      @Nullable Throwable failure) {}
 
   private record Unsent(Held held, MessageView view) {}
 
@@ -50,11 +54,11 @@ final class Settlements {
    * A queue's acknowledgements are collected until its whole batch is accepted, or until the next
    * poll.
    */
-  private final Map<String, List<Unsent>> unsent = new LinkedHashMap<>();
+  private final Map<String, List<Unsent>> unsentAcksByQueue = new LinkedHashMap<>();
 
-  private final List<Held> again = new ArrayList<>();
-  private List<CompletableFuture<?>> flying = new ArrayList<>();
-  private long againAt;
+  private final List<Held> acksToRetry = new ArrayList<>();
+  private List<CompletableFuture<?>> acksInFlight = new ArrayList<>();
+  private long nextRetryNanos;
 
   Settlements(RocketMember member, UnsettledMessages heldMessages, InvisibleLeases<Held> leases) {
     this.member = member;
@@ -63,28 +67,28 @@ final class Settlements {
   }
 
   /** Acknowledges this message, and later ones of its batch that only waited for it. */
-  void accepted(Held held) {
-    for (Held each : heldMessages.acknowledgeable(held)) {
-      if (leases.renewing(each) && !each.ordered) {
+  void acknowledgeAccepted(Held held) {
+    for (Held each : heldMessages.readyToAcknowledge(held)) {
+      if (leases.isRenewing(each) && !each.ordered) {
         // The acknowledgement waits for the renewal, whose answer contains a new handle that
         // replaces the old one.
-        again.add(each);
+        acksToRetry.add(each);
       } else {
         each.acknowledging = true;
-        unsent
-            .computeIfAbsent(each.place.queue(), any -> new ArrayList<>())
+        unsentAcksByQueue
+            .computeIfAbsent(each.position.queue(), any -> new ArrayList<>())
             .add(new Unsent(each, each.view));
       }
     }
     if (heldMessages.isBatchAccepted(held)) {
-      send(); // the queue delivers nothing until its batch is acknowledged
+      sendAcks(); // the queue delivers nothing until its batch is acknowledged
     }
   }
 
   /** Sends the acknowledgements that were collected, by one request for each queue. */
-  void send() {
+  void sendAcks() {
     long now = System.nanoTime();
-    for (List<Unsent> ofQueue : unsent.values()) {
+    for (List<Unsent> ofQueue : unsentAcksByQueue.values()) {
       ofQueue.removeIf(each -> each.held.state != State.ACCEPTED || each.view != each.held.view);
       if (ofQueue.isEmpty()) {
         continue;
@@ -93,7 +97,7 @@ final class Settlements {
           member.consumer().acknowledge(ofQueue.stream().map(Unsent::view).toList());
       for (int i = 0; i < results.size(); i++) {
         Unsent each = ofQueue.get(i);
-        flying.add(
+        acksInFlight.add(
             results
                 .get(i)
                 .handle(
@@ -101,121 +105,123 @@ final class Settlements {
                         answers.add(new Answer(each.held, each.view, false, now, failure))));
       }
     }
-    unsent.clear();
+    unsentAcksByQueue.clear();
   }
 
   /** Renews the leases that are due. */
-  void renew(long now) {
-    for (Held held : leases.due(now)) {
+  void renewDueLeases(long now) {
+    for (Held held : leases.beginDueRenewals(now)) {
       if (held.acknowledging && !held.ordered) {
         // A renewal would start a new lease, which the acknowledgement in flight does not end.
-        leases.postponed(held, now);
+        leases.postponeRenewal(held, now);
         continue;
       }
       MessageView view = held.view;
       CompletableFuture<?> unused =
           member
               .consumer()
-              .changeInvisible(view, member.invisible())
+              .changeInvisibleTime(view, member.invisibleTime())
               .handle((done, failure) -> answers.add(new Answer(held, view, true, now, failure)));
     }
   }
 
   /** The time until a failed acknowledgement is retried, in nanoseconds. */
-  long untilAgain(long now) {
-    return again.isEmpty() ? Long.MAX_VALUE : Math.max(0, againAt - now);
+  long nanosUntilAckRetry(long now) {
+    return acksToRetry.isEmpty() ? Long.MAX_VALUE : Math.max(0, nextRetryNanos - now);
   }
 
   /** Retries failed and delayed acknowledgements. */
-  void again(long now) {
-    if (!again.isEmpty() && now - againAt >= 0) {
-      againAt = now + AGAIN_AFTER.toNanos();
-      List<Held> waiting = List.copyOf(again);
-      again.clear();
-      waiting.stream().filter(each -> each.state == State.ACCEPTED).forEach(this::accepted);
+  void retryAcksIfDue(long now) {
+    if (!acksToRetry.isEmpty() && now - nextRetryNanos >= 0) {
+      nextRetryNanos = now + RETRY_DELAY.toNanos();
+      List<Held> waiting = List.copyOf(acksToRetry);
+      acksToRetry.clear();
+      waiting.stream()
+          .filter(each -> each.state == State.ACCEPTED)
+          .forEach(this::acknowledgeAccepted);
     }
   }
 
   /** Reads the received answers, and returns the acknowledged messages. */
-  List<Held> answers() {
+  List<Held> processAnswers() {
     List<Held> ended = new ArrayList<>();
     for (Answer answer = answers.poll(); answer != null; answer = answers.poll()) {
       if (answer.view != answer.held.view || answer.held.state == State.GONE) {
         continue; // The message was redelivered with another handle, or is gone.
       }
-      if (answer.renewal) {
-        renewed(answer);
-      } else if (answer.failure != null && mayHelpAgain(answer.failure)) {
+      if (answer.isRenewal) {
+        onRenewalAnswered(answer);
+      } else if (answer.failure != null && isRetryable(answer.failure)) {
         answer.held.acknowledging = false;
-        again.add(answer.held);
+        acksToRetry.add(answer.held);
       } else {
         if (answer.failure == null) {
-          heldMessages.confirmed(answer.held, System.nanoTime());
+          heldMessages.onAckConfirmed(answer.held, System.nanoTime());
         }
-        heldMessages.end(answer.held);
-        leases.ended(answer.held);
+        heldMessages.remove(answer.held);
+        leases.endLease(answer.held);
         ended.add(answer.held);
       }
     }
     return ended;
   }
 
-  private void renewed(Answer answer) {
+  private void onRenewalAnswered(Answer answer) {
     if (answer.failure == null) {
-      leases.renewed(answer.held, answer.asked);
+      leases.onRenewed(answer.held, answer.requestedAtNanos);
       return;
     }
     if (answer.held.ordered
-        && (RocketVerdicts.isOfConnection(answer.failure)
-            || RocketVerdicts.isTooBusy(answer.failure))) {
+        && (RocketVerdicts.isConnectionFailure(answer.failure)
+            || RocketVerdicts.isThrottled(answer.failure))) {
       // In an ordered group the handle stays valid whether or not the renewal arrived, and a
       // proxy may be back in time.
-      leases.postponed(answer.held, System.nanoTime() + AGAIN_AFTER.toNanos());
+      leases.postponeRenewal(answer.held, System.nanoTime() + RETRY_DELAY.toNanos());
       return;
     }
-    leases.failed(answer.held);
-    member.warn(
+    leases.onRenewalFailed(answer.held);
+    member.warnOncePerMinute(
         "renew",
         "The lease of {} at {} could not be renewed, so it will be redelivered: {}",
-        member.who(),
-        answer.held.place,
-        RocketVerdicts.described(answer.failure));
+        member.topicAndGroup(),
+        answer.held.position,
+        RocketVerdicts.describe(answer.failure));
   }
 
   /**
    * An acknowledgement is not retried after a refusal, since the broker will redeliver the message.
    */
-  private static boolean mayHelpAgain(Throwable failure) {
-    Throwable cause = RocketVerdicts.unwrapped(failure);
+  private static boolean isRetryable(Throwable failure) {
+    Throwable cause = RocketVerdicts.unwrap(failure);
     return !(cause instanceof ClientException)
-        || RocketVerdicts.isTooBusy(cause)
-        || RocketVerdicts.isOfConnection(cause);
+        || RocketVerdicts.isThrottled(cause)
+        || RocketVerdicts.isConnectionFailure(cause);
   }
 
   /** While messages arrive, nothing waits for answers unless very many are in flight. */
-  void flushIfMany() {
-    flying.removeIf(CompletableFuture::isDone);
-    if (flying.size() >= MOST_FLYING) {
-      flush();
+  void awaitAcksIfTooMany() {
+    acksInFlight.removeIf(CompletableFuture::isDone);
+    if (acksInFlight.size() >= MAX_ACKS_IN_FLIGHT) {
+      awaitAcks();
     }
   }
 
   /** Waits until the acknowledgements in flight are answered, within a limit. */
-  void flush() {
-    if (flying.isEmpty()) {
+  void awaitAcks() {
+    if (acksInFlight.isEmpty()) {
       return;
     }
-    List<CompletableFuture<?>> open = flying;
-    flying = new ArrayList<>();
-    if (!answered(open)) {
-      open.stream().filter(each -> !each.isDone()).forEach(flying::add);
+    List<CompletableFuture<?>> open = acksInFlight;
+    acksInFlight = new ArrayList<>();
+    if (!awaitAll(open)) {
+      open.stream().filter(each -> !each.isDone()).forEach(acksInFlight::add);
     }
   }
 
-  private static boolean answered(List<CompletableFuture<?>> open) {
+  private static boolean awaitAll(List<CompletableFuture<?>> open) {
     try {
       CompletableFuture.allOf(open.toArray(CompletableFuture[]::new))
-          .get(FLUSH_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
+          .get(FLUSH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
       return true;
     } catch (ExecutionException e) {
       return true; // Failures are reported in the answers.
@@ -233,22 +239,22 @@ final class Settlements {
    *
    * @return how many were returned without having been processed
    */
-  int handBack() {
-    answers();
-    againAt = System.nanoTime();
-    again(againAt);
-    send();
-    flush();
-    answers();
+  int returnHeldMessages() {
+    processAnswers();
+    nextRetryNanos = System.nanoTime();
+    retryAcksIfDue(nextRetryNanos);
+    sendAcks();
+    awaitAcks();
+    processAnswers();
     List<CompletableFuture<?>> changes = new ArrayList<>();
     int unprocessed = 0;
     for (Held each : heldMessages.all()) {
       if (each.state != State.LOST) {
-        changes.add(member.consumer().changeInvisible(each.view, VISIBLE_NOW));
+        changes.add(member.consumer().changeInvisibleTime(each.view, MIN_INVISIBLE_TIME));
         unprocessed += each.state == State.ACCEPTED ? 0 : 1;
       }
     }
-    answered(changes);
+    awaitAll(changes);
     return unprocessed;
   }
 }

@@ -21,10 +21,10 @@ final class UndeliveredMessages {
 
   private static final class Lane {
     private final int number;
-    private final Deque<Held> fresh = new ArrayDeque<>();
-    private long movedAt;
+    private final Deque<Held> messages = new ArrayDeque<>();
+    private long lastProgressNanos;
 
-    /** How many more messages the lane may hand out in the current call of {@link #next}. */
+    /** How many more messages the lane may hand out in the current call of {@link #takeNext}. */
     private int room;
 
     private Lane(int number) {
@@ -32,28 +32,28 @@ final class UndeliveredMessages {
     }
 
     private int size() {
-      return fresh.size();
+      return messages.size();
     }
   }
 
   private final Map<Integer, Lane> lanes = new HashMap<>();
 
   /** The lanes with messages, in the order in which they are served. */
-  private final Deque<Lane> turns = new ArrayDeque<>();
+  private final Deque<Lane> laneQueue = new ArrayDeque<>();
 
   private int size;
   private long bytes;
 
   /** Adds a message behind the others of its lane. */
-  void addFresh(Held one, long now) {
-    laneFor(one, now).fresh.add(one);
+  void add(Held one, long now) {
+    countAndGetLane(one, now).messages.add(one);
   }
 
-  private Lane laneFor(Held one, long now) {
+  private Lane countAndGetLane(Held one, long now) {
     Lane lane = lanes.computeIfAbsent(one.delivery.lane(), Lane::new);
     if (lane.size() == 0) {
-      lane.movedAt = now;
-      turns.add(lane);
+      lane.lastProgressNanos = now;
+      laneQueue.add(lane);
     }
     size++;
     bytes += one.delivery.size();
@@ -63,42 +63,42 @@ final class UndeliveredMessages {
   /** Removes a message, if it is here. */
   void remove(Held one) {
     Lane lane = lanes.get(one.delivery.lane());
-    if (lane != null && lane.fresh.remove(one)) {
-      uncount(one);
+    if (lane != null && lane.messages.remove(one)) {
+      subtractFromTotals(one);
       if (lane.size() == 0) {
-        turns.remove(lane);
+        laneQueue.remove(lane);
       }
     }
   }
 
-  private void uncount(Held one) {
+  private void subtractFromTotals(Held one) {
     size--;
     bytes -= one.delivery.size();
   }
 
   /** Removes and returns messages: one of each lane with room in turn, those of a lane in order. */
-  List<Held> next(int max, IntUnaryOperator room, long now) {
-    if (max == 0 || turns.isEmpty()) {
+  List<Held> takeNext(int max, IntUnaryOperator room, long now) {
+    if (max == 0 || laneQueue.isEmpty()) {
       return List.of();
     }
-    turns.forEach(lane -> lane.room = room.applyAsInt(lane.number));
+    laneQueue.forEach(lane -> lane.room = room.applyAsInt(lane.number));
     List<Held> next = new ArrayList<>();
     List<Lane> full = new ArrayList<>();
-    while (next.size() < max && !turns.isEmpty()) {
-      Lane lane = turns.remove();
+    while (next.size() < max && !laneQueue.isEmpty()) {
+      Lane lane = laneQueue.remove();
       if (lane.room-- <= 0) {
         full.add(lane);
         continue;
       }
-      Held one = lane.fresh.remove();
-      uncount(one);
+      Held one = lane.messages.remove();
+      subtractFromTotals(one);
       next.add(one);
-      lane.movedAt = now;
+      lane.lastProgressNanos = now;
       if (lane.size() > 0) {
-        turns.add(lane);
+        laneQueue.add(lane);
       }
     }
-    turns.addAll(full);
+    laneQueue.addAll(full);
     return next;
   }
 
@@ -111,10 +111,11 @@ final class UndeliveredMessages {
   }
 
   /** How many messages wait in stalled lanes. */
-  int stalled(IntUnaryOperator room, long now) {
+  int countInStalledLanes(IntUnaryOperator room, long now) {
     int stalled = 0;
-    for (Lane lane : turns) {
-      if (now - lane.movedAt >= STALLED_AFTER.toNanos() && room.applyAsInt(lane.number) == 0) {
+    for (Lane lane : laneQueue) {
+      if (now - lane.lastProgressNanos >= STALLED_AFTER.toNanos()
+          && room.applyAsInt(lane.number) == 0) {
         stalled += lane.size();
       }
     }

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnsettledMessages {
   /** How many accepted messages are remembered, to recognise them when they are redelivered. */
-  static final int REMEMBERED = 10_000;
+  static final int MAX_REMEMBERED_MESSAGES = 10_000;
 
   /**
    * How long after a confirmed acknowledgement a delivery may arrive that the broker sent before
    * it.
    */
-  private static final long IN_FLIGHT_NANOS = 2_000_000_000;
+  private static final long MAX_DELIVERY_DELAY_NANOS = 2_000_000_000;
 
   /** The state of a message. */
   enum State {
@@ -52,7 +52,7 @@ final class UnsettledMessages {
 
   /** One message. Its handle changes when it is redelivered. */
   static final class Held {
-    final MessagePosition place;
+    final MessagePosition position;
     MessageView view;
 
     /** In an ordered group the old handle stays valid after a renewal. */
@@ -63,7 +63,7 @@ final class UnsettledMessages {
     boolean acknowledging;
 
     /** Whether the subscription still counts this message as unsettled. */
-    boolean counted = true;
+    boolean countedAsUnsettled = true;
 
     /** The message's latest delivery, or its first one if it was not handed out yet. */
     RocketDelivery delivery;
@@ -73,7 +73,7 @@ final class UnsettledMessages {
     private Held(
         MessagePosition.Popped popped, MessageView view, RocketDelivery delivery, Batch batch) {
       this.delivery = delivery;
-      place = popped.place();
+      position = popped.position();
       ordered = popped.ordered();
       this.view = view;
       this.batch = batch;
@@ -83,10 +83,10 @@ final class UnsettledMessages {
   private static final class Batch {
     private final String queue;
     private final String popTime;
-    private final TreeMap<Long, Held> open = new TreeMap<>();
+    private final TreeMap<Long, Held> heldByOffset = new TreeMap<>();
 
     /** The offset from which the messages of this batch may never be acknowledged. */
-    private long lostFrom = Long.MAX_VALUE;
+    private long firstLostOffset = Long.MAX_VALUE;
 
     private Batch(String queue, String popTime) {
       this.queue = queue;
@@ -106,25 +106,28 @@ final class UnsettledMessages {
     DONE
   }
 
-  private final Map<MessagePosition, Held> held = new HashMap<>();
-  private final Map<String, Batch> batches = new HashMap<>();
-  private final List<Batch> superseded = new ArrayList<>();
-  private final UndeliveredMessages waiting = new UndeliveredMessages();
-  private final Map<MessagePosition, Boolean> accepted = new BoundedMap<>(REMEMBERED);
+  private final Map<MessagePosition, Held> heldByPosition = new HashMap<>();
+  private final Map<String, Batch> batchesByQueue = new HashMap<>();
+  private final List<Batch> supersededBatches = new ArrayList<>();
+  private final UndeliveredMessages undelivered = new UndeliveredMessages();
+  private final Map<MessagePosition, Boolean> recentlyAccepted =
+      new BoundedMap<>(MAX_REMEMBERED_MESSAGES);
 
   /** When the broker confirmed an acknowledgement, by {@link System#nanoTime}. */
-  private final Map<MessagePosition, Long> confirmed = new BoundedMap<>(REMEMBERED);
+  private final Map<MessagePosition, Long> ackConfirmedAtNanos =
+      new BoundedMap<>(MAX_REMEMBERED_MESSAGES);
 
-  private final Map<MessagePosition, Integer> attempts = new BoundedMap<>(REMEMBERED);
+  private final Map<MessagePosition, Integer> earlierAttempts =
+      new BoundedMap<>(MAX_REMEMBERED_MESSAGES);
 
   /** The broker confirmed this acknowledgement. */
-  void confirmed(Held one, long now) {
-    confirmed.put(one.place, now);
+  void onAckConfirmed(Held one, long now) {
+    ackConfirmedAtNanos.put(one.position, now);
   }
 
   /** Whether the broker redelivers a message although it confirmed the acknowledgement. */
   boolean isConfirmed(MessagePosition place) {
-    return accepted.get(place) != null && confirmed.get(place) != null;
+    return recentlyAccepted.get(place) != null && ackConfirmedAtNanos.get(place) != null;
   }
 
   /**
@@ -134,44 +137,45 @@ final class UnsettledMessages {
    *
    * @param receivedAt when it was redelivered
    * @param failedAt when the broker last did not answer
-   * @return whether it was forgotten, so that it is a new message when it {@linkplain #arrived
+   * @return whether it was forgotten, so that it is a new message when it {@linkplain #addReceived
    *     arrives}
    */
   boolean forgetIfReset(MessagePosition place, long receivedAt, long failedAt) {
-    Long at = confirmed.get(place);
-    if (at == null || receivedAt - at < IN_FLIGHT_NANOS || failedAt - at >= 0) {
+    Long at = ackConfirmedAtNanos.get(place);
+    if (at == null || receivedAt - at < MAX_DELIVERY_DELAY_NANOS || failedAt - at >= 0) {
       return false;
     }
-    accepted.remove(place);
-    attempts.remove(place);
-    confirmed.remove(place);
+    recentlyAccepted.remove(place);
+    earlierAttempts.remove(place);
+    ackConfirmedAtNanos.remove(place);
     return true;
   }
 
-  /** Adds a received message; {@link #at} returns its state. */
-  Arrival arrived(MessagePosition.Popped popped, MessageView view, RocketDelivery read, long now) {
-    MessagePosition place = popped.place();
+  /** Adds a received message; {@link #findAt} returns its state. */
+  Arrival addReceived(
+      MessagePosition.Popped popped, MessageView view, RocketDelivery read, long now) {
+    MessagePosition place = popped.position();
     Batch batch = batchOf(popped);
-    Held known = held.get(place);
+    Held known = heldByPosition.get(place);
     if (known != null) {
       known.view = view;
       known.batch = batch;
       known.acknowledging = false;
       known.attempt = Math.max(known.attempt, view.getDeliveryAttempt());
       known.state = known.state == State.LOST ? State.OUT : known.state;
-      batch.open.put(place.offset(), known);
+      batch.heldByOffset.put(place.offset(), known);
       return Arrival.KNOWN;
     }
     Held one = new Held(popped, view, read, batch);
-    held.put(place, one);
-    batch.open.put(place.offset(), one);
-    if (accepted.get(place) != null) {
+    heldByPosition.put(place, one);
+    batch.heldByOffset.put(place.offset(), one);
+    if (recentlyAccepted.get(place) != null) {
       one.state = State.ACCEPTED;
       return Arrival.DONE;
     }
-    Integer before = attempts.get(place);
+    Integer before = earlierAttempts.get(place);
     one.attempt = Math.max(view.getDeliveryAttempt(), before == null ? 1 : before + 1);
-    waiting.addFresh(one, now);
+    undelivered.add(one, now);
     return Arrival.NEW;
   }
 
@@ -179,15 +183,15 @@ final class UnsettledMessages {
   private Batch batchOf(MessagePosition.Popped popped) {
     String queue =
         popped.ordered()
-            ? popped.place().queue()
-            : popped.place().queue() + "@" + popped.place().offset();
-    Batch current = batches.get(queue);
+            ? popped.position().queue()
+            : popped.position().queue() + "@" + popped.position().offset();
+    Batch current = batchesByQueue.get(queue);
     if (current == null || !current.popTime.equals(popped.popTime())) {
       if (current != null) {
-        superseded.add(current);
+        supersededBatches.add(current);
       }
       current = new Batch(queue, popped.popTime());
-      batches.put(queue, current);
+      batchesByQueue.put(queue, current);
     }
     return current;
   }
@@ -199,27 +203,27 @@ final class UnsettledMessages {
    *
    * @return the dropped messages
    */
-  List<Held> leftOut() {
+  List<Held> dropSuperseded() {
     List<Held> ended = new ArrayList<>();
-    for (Batch batch : superseded) {
-      for (Held each : List.copyOf(batch.open.values())) {
+    for (Batch batch : supersededBatches) {
+      for (Held each : List.copyOf(batch.heldByOffset.values())) {
         if (each.batch == batch && each.state != State.GONE) {
-          ended.addAll(lose(each));
+          ended.addAll(onLeaseLost(each));
         }
       }
     }
-    superseded.clear();
+    supersededBatches.clear();
     return ended;
   }
 
   /** The held message at this position, or null. */
-  @Nullable Held at(MessagePosition place) {
-    return held.get(place);
+  @Nullable Held findAt(MessagePosition place) {
+    return heldByPosition.get(place);
   }
 
   /** The message of a delivery that the core holds; null if it was settled, or is unknown. */
-  @Nullable Held out(RocketDelivery delivery) {
-    Held one = held.get(delivery.place());
+  @Nullable Held findHandedOut(RocketDelivery delivery) {
+    Held one = heldByPosition.get(delivery.messagePosition());
     if (one == null || !delivery.equals(one.delivery)) {
       return null;
     }
@@ -227,8 +231,8 @@ final class UnsettledMessages {
   }
 
   /** Returns the next messages of the lanes with room, and marks them as handed out. */
-  List<Held> next(int max, IntUnaryOperator room, long now) {
-    List<Held> next = waiting.next(max, room, now);
+  List<Held> handOut(int max, IntUnaryOperator room, long now) {
+    List<Held> next = undelivered.takeNext(max, room, now);
     for (Held one : next) {
       one.state = State.OUT;
       one.delivery = one.delivery.withAttempt(one.attempt);
@@ -237,33 +241,33 @@ final class UnsettledMessages {
   }
 
   /** The messages that wait for a poll. */
-  UndeliveredMessages waiting() {
-    return waiting;
+  UndeliveredMessages undelivered() {
+    return undelivered;
   }
 
   /** An ordered queue that delivers nothing more until a message of this lane is settled. */
-  Optional<String> queueHeldBy(int lane) {
-    return held.values().stream()
+  Optional<String> queueBlockedBy(int lane) {
+    return heldByPosition.values().stream()
         .filter(each -> each.ordered && each.state != State.ACCEPTED)
         .filter(each -> each.delivery.lane() == lane)
-        .map(each -> each.place.queue())
+        .map(each -> each.position.queue())
         .findAny();
   }
 
   /** Marks a message as accepted, and remembers that in case it is redelivered. */
   void accept(Held one) {
     one.state = State.ACCEPTED;
-    accepted.put(one.place, true);
+    recentlyAccepted.put(one.position, true);
   }
 
   /**
    * The messages that may be acknowledged now that this one was accepted: its batch, up to the
    * first gap.
    */
-  List<Held> acknowledgeable(Held one) {
+  List<Held> readyToAcknowledge(Held one) {
     List<Held> may = new ArrayList<>();
-    for (Held each : one.batch.open.values()) {
-      if (each.state != State.ACCEPTED || each.place.offset() >= one.batch.lostFrom) {
+    for (Held each : one.batch.heldByOffset.values()) {
+      if (each.state != State.ACCEPTED || each.position.offset() >= one.batch.firstLostOffset) {
         break;
       }
       if (!each.acknowledging) {
@@ -275,20 +279,20 @@ final class UnsettledMessages {
 
   /** Whether the acknowledgements of a message's whole batch have begun. */
   boolean isBatchAccepted(Held one) {
-    Map.Entry<Long, Held> last = one.batch.open.lastEntry();
+    Map.Entry<Long, Held> last = one.batch.heldByOffset.lastEntry();
     return last == null || last.getValue().acknowledging;
   }
 
   /** Stops holding a message that was acknowledged, or that the broker will redeliver. */
-  void end(Held one) {
+  void remove(Held one) {
     if (one.state == State.WAITING) {
-      waiting.remove(one);
+      undelivered.remove(one);
     }
     one.state = State.GONE;
-    held.remove(one.place, one);
-    one.batch.open.remove(one.place.offset(), one);
-    if (one.batch.open.isEmpty()) {
-      batches.remove(one.batch.queue, one.batch);
+    heldByPosition.remove(one.position, one);
+    one.batch.heldByOffset.remove(one.position.offset(), one);
+    if (one.batch.heldByOffset.isEmpty()) {
+      batchesByQueue.remove(one.batch.queue, one.batch);
     }
   }
 
@@ -299,33 +303,33 @@ final class UnsettledMessages {
    *
    * @return the dropped messages
    */
-  List<Held> lose(Held one) {
-    one.batch.lostFrom = Math.min(one.batch.lostFrom, one.place.offset());
+  List<Held> onLeaseLost(Held one) {
+    one.batch.firstLostOffset = Math.min(one.batch.firstLostOffset, one.position.offset());
     List<Held> ended = new ArrayList<>();
-    for (Held each : one.batch.open.tailMap(one.place.offset()).values()) {
+    for (Held each : one.batch.heldByOffset.tailMap(one.position.offset()).values()) {
       if (each.state == State.ACCEPTED) {
         ended.add(each);
       } else if (each.state == State.WAITING && each != one && each.batch == one.batch) {
-        attempts.put(each.place, each.attempt);
+        earlierAttempts.put(each.position, each.attempt);
         ended.add(each);
       }
     }
-    attempts.put(one.place, one.attempt);
+    earlierAttempts.put(one.position, one.attempt);
     if (one.state == State.OUT) {
       one.state = State.LOST;
     } else if (one.state == State.WAITING) {
       ended.add(one);
     }
-    ended.forEach(this::end);
+    ended.forEach(this::remove);
     return ended;
   }
 
   /** Whether a message follows a lost one of its batch, so that it may never be acknowledged. */
-  boolean behindLost(Held one) {
-    return one.place.offset() >= one.batch.lostFrom;
+  boolean isBehindLostMessage(Held one) {
+    return one.position.offset() >= one.batch.firstLostOffset;
   }
 
   List<Held> all() {
-    return List.copyOf(held.values());
+    return List.copyOf(heldByPosition.values());
   }
 }

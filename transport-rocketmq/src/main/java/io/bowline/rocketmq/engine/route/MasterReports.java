@@ -21,13 +21,13 @@ final class MasterReports {
   static final String NAME = "masters";
 
   /** How long a move of lanes to other queues stays reported, so that a health check sees it. */
-  private static final Duration AFTER_MOVE = Duration.ofMinutes(1);
+  private static final Duration MOVE_REPORT_DURATION = Duration.ofMinutes(1);
 
   private final RocketSettings settings;
   private final OncePerMinute warnings = new OncePerMinute();
 
   /** The reported topics, each with the earliest end of its report. */
-  private final Map<String, Long> open = new HashMap<>();
+  private final Map<String, Long> reportEndNanosByTopic = new HashMap<>();
 
   private boolean closed;
 
@@ -35,42 +35,42 @@ final class MasterReports {
     this.settings = settings;
   }
 
-  synchronized void observe(String topic, Placement before, Placement next) {
+  synchronized void onPlacementUpdated(String topic, Placement before, Placement next) {
     if (closed) {
       return;
     }
     long now = System.nanoTime();
     if (next.hasMovedFrom(before)) {
-      end(topic);
-      report(
+      endReport(topic);
+      openReport(
           topic,
-          now + AFTER_MOVE.toNanos(),
+          now + MOVE_REPORT_DURATION.toNanos(),
           ("the queues of topic %s changed from %s to %s, so its lanes moved: new messages can"
                   + " overtake those of their key that a group has not read yet")
-              .formatted(topic, before.home(), next.home()));
-    } else if (!next.awaited().isEmpty()) {
-      report(
+              .formatted(topic, before.homeLayout(), next.homeLayout()));
+    } else if (!next.awaitedMasters().isEmpty()) {
+      openReport(
           topic,
-          open.getOrDefault(topic, now),
+          reportEndNanosByTopic.getOrDefault(topic, now),
           ("the masters %s of topic %s are absent or read-only. To keep their order, lanes wait for"
                   + " them up to %s (master.wait); a message sent just as they left may be out of"
                   + " order")
-              .formatted(next.awaited(), topic, Durations.words(settings.masterWait())));
-    } else if (now - open.getOrDefault(topic, now) >= 0) {
-      end(topic);
+              .formatted(next.awaitedMasters(), topic, Durations.format(settings.masterWait())));
+    } else if (now - reportEndNanosByTopic.getOrDefault(topic, now) >= 0) {
+      endReport(topic);
     }
   }
 
-  private void report(String topic, long until, String what) {
+  private void openReport(String topic, long until, String what) {
     if (warnings.allows(what)) {
       log.warn("RocketMQ at {}: {}", settings.endpoints(), what);
     }
-    if (open.put(topic, until) == null && open.size() == 1) {
+    if (reportEndNanosByTopic.put(topic, until) == null && reportEndNanosByTopic.size() == 1) {
       settings.events().lost(NAME, what);
     }
   }
 
-  synchronized void nameServerFailed(String topic, TransportException failure) {
+  synchronized void warnOfNameServerFailure(String topic, TransportException failure) {
     if (!closed && warnings.allows("name server")) {
       log.warn(
           "{}. An absent master of topic {} may be noticed too late to keep the order of its keys",
@@ -79,18 +79,18 @@ final class MasterReports {
     }
   }
 
-  synchronized boolean isOpen(String topic) {
-    return open.containsKey(topic);
+  synchronized boolean hasOpenReport(String topic) {
+    return reportEndNanosByTopic.containsKey(topic);
   }
 
-  synchronized void end(String topic) {
-    if (open.remove(topic) != null && open.isEmpty()) {
+  synchronized void endReport(String topic) {
+    if (reportEndNanosByTopic.remove(topic) != null && reportEndNanosByTopic.isEmpty()) {
       settings.events().restored(NAME);
     }
   }
 
   synchronized void close() {
     closed = true;
-    open.clear();
+    reportEndNanosByTopic.clear();
   }
 }

@@ -16,76 +16,81 @@ import java.util.Set;
  * present. While a master is away, its lanes would reach other queues and overtake their own
  * messages, so they wait. Pure and immutable; times are in nanoseconds.
  *
- * @param home the queues over which the lanes have been spread so far
+ * @param homeLayout the queues over which the lanes have been spread so far
  * @param route what the proxy reports
- * @param registered what the name server reports, which the proxy may adopt at any moment
- * @param absentSince since when the route lacks a master of {@code homeLayout}
+ * @param registeredLayout what the name server reports, which the proxy may adopt at any moment
+ * @param absentSinceNanos since when the route lacks a master of {@code homeLayout}
  */
 public record Placement(
-    QueueLayout home, Route route, QueueLayout registered, OptionalLong absentSince) {
+    QueueLayout homeLayout,
+    Route route,
+    QueueLayout registeredLayout,
+    OptionalLong absentSinceNanos) {
   /** The placement of a topic before its first look-up. */
   static final Placement UNKNOWN =
       new Placement(QueueLayout.NONE, Route.of(List.of()), QueueLayout.NONE, OptionalLong.empty());
 
   /** Continues with the queues that an earlier process has used, if it knew more masters. */
-  Placement recorded(QueueLayout stored) {
-    return stored.without(home.queues().keySet()).isEmpty()
+  Placement withRecordedLayout(QueueLayout stored) {
+    return stored.mastersMissingFrom(homeLayout.queuesByMaster().keySet()).isEmpty()
         ? this
-        : new Placement(stored, route, registered, absentSince);
+        : new Placement(stored, route, registeredLayout, absentSinceNanos);
   }
 
   /**
    * Returns the placement after a look-up. Lanes move if queues were added, or a master stayed away
    * for {@code wait}.
    */
-  Placement next(Route seen, Optional<QueueLayout> atNameServer, Duration wait, long now) {
-    QueueLayout present = seen.writable();
+  Placement afterLookup(Route seen, Optional<QueueLayout> atNameServer, Duration wait, long now) {
+    QueueLayout present = seen.writableQueues();
     QueueLayout coming = seen.ordered() ? atNameServer.orElse(present) : present;
-    if (present.queues().isEmpty()) {
-      return new Placement(home, seen, coming, OptionalLong.empty());
+    if (present.queuesByMaster().isEmpty()) {
+      return new Placement(homeLayout, seen, coming, OptionalLong.empty());
     }
-    long since = absentSince.orElse(now);
+    long since = absentSinceNanos.orElse(now);
     boolean waits =
         seen.ordered()
-            && !home.without(present.queues().keySet()).isEmpty()
+            && !homeLayout.mastersMissingFrom(present.queuesByMaster().keySet()).isEmpty()
             && now - since < wait.toNanos();
     return waits
-        ? new Placement(home, seen, coming, OptionalLong.of(since))
+        ? new Placement(homeLayout, seen, coming, OptionalLong.of(since))
         : new Placement(present, seen, coming, OptionalLong.empty());
   }
 
   /** Whether the absence of a master could move lanes to another. */
-  boolean canMove() {
-    return route.ordered() && home.queues().size() > 1;
+  boolean canLanesMove() {
+    return route.ordered() && homeLayout.queuesByMaster().size() > 1;
   }
 
   /** Whether lanes are in other queues than before. */
   boolean hasMovedFrom(Placement before) {
     return route.ordered()
-        && !before.home.queues().isEmpty()
-        && !home.queues().equals(before.home.queues());
+        && !before.homeLayout.queuesByMaster().isEmpty()
+        && !homeLayout.queuesByMaster().equals(before.homeLayout.queuesByMaster());
   }
 
   /** The masters for which lanes wait, while another could take them. */
-  public List<String> awaited() {
-    if (route.writable().queues().isEmpty()) {
+  public List<String> awaitedMasters() {
+    if (route.writableQueues().queuesByMaster().isEmpty()) {
       return List.of();
     }
-    Set<String> present = new HashSet<>(route.writable().queues().keySet());
-    present.retainAll(registered.queues().keySet());
-    return home.without(present);
+    Set<String> present = new HashSet<>(route.writableQueues().queuesByMaster().keySet());
+    present.retainAll(registeredLayout.queuesByMaster().keySet());
+    return homeLayout.mastersMissingFrom(present);
   }
 
   /** The proxy that stores a message group in its own queue; empty if it has to wait. */
   public Optional<ProxyAddress> proxyFor(String group) {
-    QueueLayout present = route.writable();
-    if (present.queues().isEmpty()
-        || !home.keeps(group, present)
-        || !home.keeps(group, registered)) {
+    QueueLayout present = route.writableQueues();
+    if (present.queuesByMaster().isEmpty()
+        || !homeLayout.mapsToSameQueue(group, present)
+        || !homeLayout.mapsToSameQueue(group, registeredLayout)) {
       return Optional.empty();
     }
     String master =
-        home.local() ? home.masterOf(group) : present.queues().keySet().iterator().next();
-    return Optional.ofNullable(route.proxies().get(master));
+        homeLayout.localProxies()
+            ? homeLayout.masterOf(group)
+            : present.queuesByMaster().keySet().iterator().next();
+    return Optional.ofNullable(route.proxiesByMaster().get(master));
   }
 }

@@ -23,10 +23,10 @@ public final class TopicRoute {
    * The greatest age of a look-up by which messages are sent, if their lanes could move to another
    * master.
    */
-  private static final Duration FRESH = Duration.ofMillis(100);
+  private static final Duration MAX_AGE_FOR_SENDING = Duration.ofMillis(100);
 
-  private static final Duration USUAL_AGE = Duration.ofSeconds(30);
-  private static final Duration AGE_IN_TROUBLE = Duration.ofSeconds(1);
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
+  private static final Duration REFRESH_INTERVAL_AFTER_FAILURE = Duration.ofSeconds(1);
 
   /** How long a name server that failed is left out, so that sends do not wait for it. */
   private static final Duration NAME_SERVER_PAUSE = Duration.ofSeconds(10);
@@ -37,19 +37,19 @@ public final class TopicRoute {
   private final MasterReports reports;
 
   private Placement placement = Placement.UNKNOWN;
-  private @Nullable CompletableFuture<Placement> lookup;
-  private long endedAt = System.nanoTime();
-  private boolean found;
-  private boolean doubted = true;
-  private boolean watching;
+  private @Nullable CompletableFuture<Placement> runningLookup;
+  private long lastLookupEndNanos = System.nanoTime();
+  private boolean topicFound;
+  private boolean possiblyStale = true;
+  private boolean recheckScheduled;
 
   /**
    * The layout that the name server has recorded; null until it was asked. Only the running look-up
    * uses this field and the next.
    */
-  private @Nullable QueueLayout stored;
+  private @Nullable QueueLayout storedLayout;
 
-  private long nameServerFrom = System.nanoTime();
+  private long nameServerRetryNanos = System.nanoTime();
 
   TopicRoute(String topic, RocketClient client, TopicAdmin admin, MasterReports reports) {
     this.topic = topic;
@@ -59,119 +59,124 @@ public final class TopicRoute {
   }
 
   /** The latest placement, without waiting. An old one is renewed in the background. */
-  public synchronized Placement latest() {
-    if (isOlderThan(doubted ? AGE_IN_TROUBLE : USUAL_AGE)) {
+  public synchronized Placement latestPlacement() {
+    if (isOlderThan(possiblyStale ? REFRESH_INTERVAL_AFTER_FAILURE : REFRESH_INTERVAL)) {
       var unused = lookUp();
     }
     return placement;
   }
 
   /** A placement that is recent enough to send by it. */
-  public synchronized CompletableFuture<Placement> forSending() {
-    boolean writable = !placement.route().writable().queues().isEmpty();
-    if (writable && !placement.canMove()) {
-      return CompletableFuture.completedFuture(latest());
+  public synchronized CompletableFuture<Placement> placementForSending() {
+    boolean writable = !placement.route().writableQueues().queuesByMaster().isEmpty();
+    if (writable && !placement.canLanesMove()) {
+      return CompletableFuture.completedFuture(latestPlacement());
     }
-    if (doubted || isOlderThan(FRESH)) {
+    if (possiblyStale || isOlderThan(MAX_AGE_FOR_SENDING)) {
       return lookUp();
     }
-    if (isOlderThan(FRESH.dividedBy(2))) {
+    if (isOlderThan(MAX_AGE_FOR_SENDING.dividedBy(2))) {
       var unused = lookUp(); // so that steady traffic does not wait
     }
     return CompletableFuture.completedFuture(placement);
   }
 
   /** A request failed, which may be the first sign of an absent master. */
-  public synchronized void doubt() {
-    doubted = true;
+  public synchronized void markPossiblyStale() {
+    possiblyStale = true;
   }
 
   /** Whether no look-up has found the topic, and none is running. */
   synchronized boolean isUnknown() {
-    return !found && lookup == null;
+    return !topicFound && runningLookup == null;
   }
 
   /** Starts a look-up, or joins the running one. */
   synchronized CompletableFuture<Placement> lookUp() {
-    CompletableFuture<Placement> result = lookup;
+    CompletableFuture<Placement> result = runningLookup;
     if (result == null) {
       Placement before = placement;
-      boolean idle = isOlderThan(AGE_IN_TROUBLE);
+      boolean idle = isOlderThan(REFRESH_INTERVAL_AFTER_FAILURE);
       result =
-          CompletableFuture.supplyAsync(() -> ask(before, idle), client.workers().blocking)
-              .whenCompleteAsync((next, failure) -> ended(next), client.workers().callbacks);
-      lookup = result;
+          CompletableFuture.supplyAsync(
+                  () -> fetchPlacement(before, idle), client.workers().blockingExecutor)
+              .whenCompleteAsync(
+                  (next, failure) -> onLookupEnded(next), client.workers().callbackExecutor);
+      runningLookup = result;
     }
     return result;
   }
 
   private boolean isOlderThan(Duration age) {
-    return System.nanoTime() - endedAt >= age.toNanos();
+    return System.nanoTime() - lastLookupEndNanos >= age.toNanos();
   }
 
-  private Placement ask(Placement last, boolean idle) {
-    CompletableFuture<Route> asked = client.route(topic);
+  private Placement fetchPlacement(Placement last, boolean idle) {
+    CompletableFuture<Route> asked = client.fetchRoute(topic);
     QueueLayout record =
-        stored == null
-            ? atNameServer(() -> Optional.of(admin.storedLayout(topic))).orElse(null)
-            : stored;
-    Placement before = stored == null && record != null ? last.recorded(record) : last;
+        storedLayout == null
+            ? tryAtNameServer(() -> Optional.of(admin.storedLayout(topic))).orElse(null)
+            : storedLayout;
+    Placement before =
+        storedLayout == null && record != null ? last.withRecordedLayout(record) : last;
     Optional<QueueLayout> registered =
-        before.canMove() ? atNameServer(() -> admin.registeredLayout(topic)) : Optional.empty();
+        before.canLanesMove()
+            ? tryAtNameServer(() -> admin.registeredLayout(topic))
+            : Optional.empty();
     Route route = asked.join();
-    if (idle && before.canMove() && registered.isEmpty()) {
+    if (idle && before.canLanesMove() && registered.isEmpty()) {
       // A proxy answers from its cache, and only then renews an old entry.
-      RocketClient.pause();
-      route = client.route(topic).join();
+      RocketClient.pauseBeforeRetry();
+      route = client.fetchRoute(topic).join();
     }
-    stored = record;
+    storedLayout = record;
     Placement next =
-        before.next(route, registered, client.settings().masterWait(), System.nanoTime());
-    store(next);
-    reports.observe(topic, before, next);
+        before.afterLookup(route, registered, client.settings().masterWait(), System.nanoTime());
+    storeLayoutIfChanged(next);
+    reports.onPlacementUpdated(topic, before, next);
     return next;
   }
 
   /** Records the layout at the name server, for processes that start while a master is away. */
-  private void store(Placement next) {
-    QueueLayout known = stored;
+  private void storeLayoutIfChanged(Placement next) {
+    QueueLayout known = storedLayout;
     if (known != null
-        && !known.equals(next.home())
-        && (next.canMove() || !known.queues().isEmpty())) {
-      stored =
-          atNameServer(
+        && !known.equals(next.homeLayout())
+        && (next.canLanesMove() || !known.queuesByMaster().isEmpty())) {
+      storedLayout =
+          tryAtNameServer(
                   () -> {
-                    admin.storeLayout(topic, next.home());
-                    return Optional.of(next.home());
+                    admin.storeLayout(topic, next.homeLayout());
+                    return Optional.of(next.homeLayout());
                   })
               .orElse(known);
     }
   }
 
-  private Optional<QueueLayout> atNameServer(Supplier<Optional<QueueLayout>> request) {
-    if (System.nanoTime() - nameServerFrom < 0) {
+  private Optional<QueueLayout> tryAtNameServer(Supplier<Optional<QueueLayout>> request) {
+    if (System.nanoTime() - nameServerRetryNanos < 0) {
       return Optional.empty();
     }
     try {
       return request.get();
     } catch (TransportException e) {
-      nameServerFrom = System.nanoTime() + NAME_SERVER_PAUSE.toNanos();
-      reports.nameServerFailed(topic, e);
+      nameServerRetryNanos = System.nanoTime() + NAME_SERVER_PAUSE.toNanos();
+      reports.warnOfNameServerFailure(topic, e);
       return Optional.empty();
     }
   }
 
-  private synchronized void ended(@Nullable Placement next) {
-    lookup = null;
-    endedAt = System.nanoTime();
-    doubted = next == null;
+  private synchronized void onLookupEnded(@Nullable Placement next) {
+    runningLookup = null;
+    lastLookupEndNanos = System.nanoTime();
+    possiblyStale = next == null;
     if (next != null) {
       placement = next;
-      found = true;
+      topicFound = true;
     }
-    if (!watching && reports.isOpen(topic)) {
-      watching = true;
-      client.workers().after(AGE_IN_TROUBLE, this::watch);
+    if (!recheckScheduled && reports.hasOpenReport(topic)) {
+      recheckScheduled = true;
+      client.workers().runAfter(REFRESH_INTERVAL_AFTER_FAILURE, this::recheckWhileReported);
     }
   }
 
@@ -179,14 +184,14 @@ public final class TopicRoute {
    * Repeats the look-up while the topic's masters are reported, since that report must also end if
    * nothing uses the topic any more.
    */
-  private synchronized void watch() {
-    watching = false;
+  private synchronized void recheckWhileReported() {
+    recheckScheduled = false;
     var unused =
         lookUp()
             .whenComplete(
                 (next, failure) -> {
                   if (failure != null && RocketVerdicts.isNotFound(failure)) {
-                    reports.end(topic);
+                    reports.endReport(topic);
                   }
                 });
   }

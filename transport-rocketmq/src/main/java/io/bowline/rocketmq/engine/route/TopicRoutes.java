@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The routes of the topics that a transport uses, by RocketMQ's own names. Thread-safe. */
 public final class TopicRoutes {
   /** From this many entries on, those of topics that were never found are dropped. */
-  private static final int CLEAN_FROM = 1_000;
+  private static final int CLEANUP_THRESHOLD = 1_000;
 
   private final RocketClient client;
   private final TopicAdmin admin;
@@ -22,20 +22,21 @@ public final class TopicRoutes {
     reports = new MasterReports(client.settings());
   }
 
-  public TopicRoute of(String topic) {
+  public TopicRoute routeOf(String topic) {
     TopicRoute known = routes.get(topic);
     if (known != null) {
       return known;
     }
-    if (routes.size() >= CLEAN_FROM) {
+    if (routes.size() >= CLEANUP_THRESHOLD) {
       routes.values().removeIf(TopicRoute::isUnknown);
     }
     return routes.computeIfAbsent(topic, any -> new TopicRoute(topic, client, admin, reports));
   }
 
-  /** Waits for a new look-up. Throws as {@link RocketClient#await}. */
+  /** Waits for a new look-up. Throws as {@link RocketClient#awaitRequest}. */
   public Placement lookUp(String topic) {
-    return client.await("asking for the masters of topic " + topic, () -> of(topic).lookUp());
+    return client.awaitRequest(
+        "asking for the masters of topic " + topic, () -> routeOf(topic).lookUp());
   }
 
   public void close() {

@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConnectionState {
   /** The name under which all connections for sending are reported as one. */
-  static final String SENDING = "sending";
+  static final String CONNECTION_NAME = "sending";
 
-  static final String BUSY = "too many requests";
+  static final String THROTTLED_CAUSE = "too many requests";
 
   /** How long after its last "too many requests" the broker is tried again. */
-  static final long PAUSE_MILLIS = 200;
+  static final long THROTTLE_PAUSE_MILLIS = 200;
 
   private final BrokerEvents events;
   private volatile boolean lost;
-  private boolean busy;
-  private boolean timer;
+  private boolean throttledSinceCheck;
+  private boolean recheckScheduled;
   private boolean closed;
 
   ConnectionState(BrokerEvents events) {
@@ -34,73 +34,74 @@ final class ConnectionState {
   /**
    * Updates the connection's state from the result of a send; the failure is null after a confirm.
    */
-  void ended(@Nullable Throwable failure) {
-    if (failure == null || RocketVerdicts.isAnswer(failure)) {
+  void onSendEnded(@Nullable Throwable failure) {
+    if (failure == null || RocketVerdicts.isAnswerFromProxy(failure)) {
       if (lost) {
-        restored();
+        markRestored();
       }
-      if (failure != null && RocketVerdicts.isTooBusy(failure)) {
-        tooBusy(failure);
+      if (failure != null && RocketVerdicts.isThrottled(failure)) {
+        onThrottled(failure);
       }
-    } else if (RocketVerdicts.isCut(failure)) {
-      lost(RocketVerdicts.described(failure));
+    } else if (RocketVerdicts.isUnavailable(failure)) {
+      markLost(RocketVerdicts.describe(failure));
     }
   }
 
   /** The connection is lost, until the next answer. */
-  synchronized void lost(String why) {
+  synchronized void markLost(String why) {
     if (!lost && !closed) {
       lost = true;
-      events.lost(SENDING, why);
+      events.lost(CONNECTION_NAME, why);
     }
   }
 
-  private synchronized void restored() {
+  private synchronized void markRestored() {
     if (lost) {
       lost = false;
-      events.restored(SENDING);
+      events.restored(CONNECTION_NAME);
     }
   }
 
-  private synchronized void tooBusy(Throwable failure) {
+  private synchronized void onThrottled(Throwable failure) {
     if (closed) {
       return;
     }
-    busy = true;
-    events.blocked(BUSY, RocketVerdicts.described(failure));
-    if (!timer) {
-      timer = true;
-      await();
+    throttledSinceCheck = true;
+    events.blocked(THROTTLED_CAUSE, RocketVerdicts.describe(failure));
+    if (!recheckScheduled) {
+      recheckScheduled = true;
+      scheduleRecheck();
     }
   }
 
-  private void await() {
-    CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS).execute(this::recheck);
+  private void scheduleRecheck() {
+    CompletableFuture.delayedExecutor(THROTTLE_PAUSE_MILLIS, TimeUnit.MILLISECONDS)
+        .execute(this::recheckThrottling);
   }
 
   /**
    * Reports sending as unblocked, unless the broker has throttled another request since the last
    * check.
    */
-  private synchronized void recheck() {
-    if (!timer) {
+  private synchronized void recheckThrottling() {
+    if (!recheckScheduled) {
       return;
     }
-    if (busy) {
-      busy = false;
-      await();
+    if (throttledSinceCheck) {
+      throttledSinceCheck = false;
+      scheduleRecheck();
     } else {
-      timer = false;
-      events.unblocked(BUSY);
+      recheckScheduled = false;
+      events.unblocked(THROTTLED_CAUSE);
     }
   }
 
   /** Ends all reports, after reporting that nothing is blocked. */
   synchronized void close() {
     closed = true;
-    if (timer) {
-      timer = false;
-      events.unblocked(BUSY);
+    if (recheckScheduled) {
+      recheckScheduled = false;
+      events.unblocked(THROTTLED_CAUSE);
     }
   }
 }

@@ -29,23 +29,23 @@ final class KeySends {
 
   private record Key(String topic, int lane, @Nullable String key) {}
 
-  private final ConcurrentMap<Key, Line> lines = new ConcurrentHashMap<>();
+  private final ConcurrentMap<Key, Line> queuesByKey = new ConcurrentHashMap<>();
 
   /** The sends behind the one in flight; most keys have none. */
   private final class Line implements Runnable {
     private final Key key;
     private @Nullable Deque<Send> waiting;
-    private boolean over;
+    private boolean finished;
 
     /** Set by whichever comes first: the end of the send in flight, or the return of its start. */
-    private final AtomicBoolean met = new AtomicBoolean();
+    private final AtomicBoolean endedOrStartReturned = new AtomicBoolean();
 
     Line(Key key) {
       this.key = key;
     }
 
-    synchronized boolean joined(Send send) {
-      if (over) {
+    synchronized boolean tryEnqueue(Send send) {
+      if (finished) {
         return false;
       }
       if (waiting == null) {
@@ -55,30 +55,30 @@ final class KeySends {
       return true;
     }
 
-    private synchronized @Nullable Send next() {
+    private synchronized @Nullable Send pollOrFinish() {
       Send next = waiting == null ? null : waiting.poll();
-      over = next == null;
+      finished = next == null;
       return next;
     }
 
     /** The send in flight has ended. If its start still runs, that thread continues. */
     @Override
     public void run() {
-      if (!met.compareAndSet(false, true)) {
-        start(next());
+      if (!endedOrStartReturned.compareAndSet(false, true)) {
+        start(pollOrFinish());
       }
     }
 
     /** Starts a send, and those behind it that end while they are started: without recursion. */
     void start(@Nullable Send first) {
-      for (Send send = first; send != null; send = next()) {
-        met.set(false);
+      for (Send send = first; send != null; send = pollOrFinish()) {
+        endedOrStartReturned.set(false);
         send.start(this);
-        if (met.compareAndSet(false, true)) {
+        if (endedOrStartReturned.compareAndSet(false, true)) {
           return;
         }
       }
-      lines.remove(key, this);
+      queuesByKey.remove(key, this);
     }
   }
 
@@ -89,20 +89,20 @@ final class KeySends {
   void add(Outgoing message, Send send) {
     Key key = new Key(message.topic(), message.lane(), message.key());
     Line mine = new Line(key);
-    for (Line there = lines.putIfAbsent(key, mine);
+    for (Line there = queuesByKey.putIfAbsent(key, mine);
         there != null;
-        there = lines.putIfAbsent(key, mine)) {
-      if (there.joined(send)) {
+        there = queuesByKey.putIfAbsent(key, mine)) {
+      if (there.tryEnqueue(send)) {
         return;
       }
       // The key's queue has just finished, so it is replaced.
-      lines.remove(key, there);
+      queuesByKey.remove(key, there);
     }
     mine.start(send);
   }
 
   /** The number of keys with sends in flight. */
   int size() {
-    return lines.size();
+    return queuesByKey.size();
   }
 }

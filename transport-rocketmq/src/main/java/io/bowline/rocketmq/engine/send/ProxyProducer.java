@@ -34,7 +34,7 @@ public final class ProxyProducer {
   private final ProxyCalls calls;
   private final ProxySessions sessions;
   private final ConnectionState connection;
-  private volatile long answeredAt = System.nanoTime();
+  private volatile long lastAnswerNanos = System.nanoTime();
 
   public ProxyProducer(RocketClient client, TopicRoutes routes) {
     this.routes = routes;
@@ -45,14 +45,14 @@ public final class ProxyProducer {
     // permitted, and only transactional messages need them.
     Settings announced =
         client
-            .announcement(ClientType.PRODUCER)
+            .newClientSettings(ClientType.PRODUCER)
             .setPublishing(Publishing.newBuilder().setValidateMessageType(true))
             .build();
     sessions = new ProxySessions(calls, client.workers(), announced, settings.lookupTimeout());
   }
 
   /** Prepares the request for a message of a lane. */
-  Request request(Message message, int lane) {
+  Request newRequest(Message message, int lane) {
     return new Request(message, lane);
   }
 
@@ -60,7 +60,7 @@ public final class ProxyProducer {
   final class Request {
     private final Message message;
     private final int lane;
-    private final long sentAt = System.nanoTime();
+    private final long sentAtNanos = System.nanoTime();
     private @Nullable CompletableFuture<?> call;
     private boolean abandoned;
 
@@ -72,42 +72,44 @@ public final class ProxyProducer {
     /**
      * Sends the message, unless its lane has to wait.
      *
-     * @param confirmed receives the broker's id of the message, on any thread
-     * @param failed receives the failure instead
+     * @param onConfirmed receives the broker's id of the message, on any thread
+     * @param onFailed receives the failure instead
      */
-    void send(Consumer<String> confirmed, Consumer<Throwable> failed) {
-      TopicRoute route = routes.of(message.getTopic());
+    void send(Consumer<String> onConfirmed, Consumer<Throwable> onFailed) {
+      TopicRoute route = routes.routeOf(message.getTopic());
       var unused =
           route
-              .forSending()
-              .thenCompose(placement -> sendTo(proxy(placement), route))
+              .placementForSending()
+              .thenCompose(placement -> sendTo(requireProxy(placement), route))
               .whenComplete(
                   (answers, failure) -> {
-                    if (failure == null || RocketVerdicts.isAnswer(failure)) {
-                      answeredAt = System.nanoTime();
+                    if (failure == null || RocketVerdicts.isAnswerFromProxy(failure)) {
+                      lastAnswerNanos = System.nanoTime();
                     }
-                    connection.ended(failure);
+                    connection.onSendEnded(failure);
                     if (failure == null) {
-                      confirmed.accept(answers.get(0).getEntries(0).getMessageId());
+                      onConfirmed.accept(answers.get(0).getEntries(0).getMessageId());
                       return;
                     }
-                    if (!(RocketVerdicts.unwrapped(failure) instanceof TransportException)) {
-                      route.doubt();
+                    if (!(RocketVerdicts.unwrap(failure) instanceof TransportException)) {
+                      route.markPossiblyStale();
                     }
-                    failed.accept(failure);
+                    onFailed.accept(failure);
                   });
     }
 
-    private ProxyAddress proxy(Placement placement) {
-      return placement.proxyFor(RocketMessages.groupOf(lane)).orElseThrow(() -> waits(placement));
+    private ProxyAddress requireProxy(Placement placement) {
+      return placement
+          .proxyFor(RocketMessages.messageGroupOf(lane))
+          .orElseThrow(() -> laneWaitingFailure(placement));
     }
 
-    private TransportException waits(Placement placement) {
+    private TransportException laneWaitingFailure(Placement placement) {
       String why =
-          placement.awaited().isEmpty()
+          placement.awaitedMasters().isEmpty()
               ? "its queue is not writable at present"
               : "to keep its order, it waits for the masters %s, for up to %s (master.wait)"
-                  .formatted(placement.awaited(), Durations.words(settings.masterWait()));
+                  .formatted(placement.awaitedMasters(), Durations.format(settings.masterWait()));
       return new TransportException(
           Verdict.NOT_STORED,
           "Nothing was sent to lane %d of topic %s: %s".formatted(lane, message.getTopic(), why));
@@ -121,21 +123,24 @@ public final class ProxyProducer {
         ProxyAddress proxy, TopicRoute route) {
       CompletableFuture<Integer> limit =
           sessions
-              .at(proxy)
-              .exceptionallyCompose(ProxySessions::unlessRefused)
+              .ensureRegistered(proxy)
+              .exceptionallyCompose(ProxySessions::ignoreRefusal)
               .thenApply(given -> given.getPublishing().getMaxBodySize());
       if (limit.isDone()) {
-        return limit.thenCompose(bytes -> start(proxy, bytes));
+        return limit.thenCompose(bytes -> startCall(proxy, bytes));
       }
       // A master may leave while the producer registers.
       return limit.thenCompose(
-          bytes -> route.forSending().thenCompose(later -> start(proxy(later), bytes)));
+          bytes ->
+              route
+                  .placementForSending()
+                  .thenCompose(later -> startCall(requireProxy(later), bytes)));
     }
 
     /**
      * An abandoned request must not start, since the next message of its key has started by then.
      */
-    private synchronized CompletableFuture<List<SendMessageResponse>> start(
+    private synchronized CompletableFuture<List<SendMessageResponse>> startCall(
         ProxyAddress proxy, int maxBodyBytes) {
       if (abandoned) {
         throw new CancellationException();
@@ -151,7 +156,7 @@ public final class ProxyProducer {
           calls.call(
               proxy,
               Rpc.SEND,
-              WireMessages.encoded(message, settings),
+              WireMessages.toSendRequest(message, settings),
               settings.sendRequestTimeout());
       call = started;
       return started;
@@ -170,8 +175,8 @@ public final class ProxyProducer {
       long now = System.nanoTime();
       long timeout = settings.confirmTimeout().toNanos();
       // A send that waited for most of its time shows nothing about its connection.
-      if (now - answeredAt >= timeout && now - sentAt >= timeout / 2) {
-        connection.lost("no answer for " + settings.confirmTimeout());
+      if (now - lastAnswerNanos >= timeout && now - sentAtNanos >= timeout / 2) {
+        connection.markLost("no answer for " + settings.confirmTimeout());
       }
     }
   }

@@ -24,7 +24,7 @@ final class RocketSend {
   }
 
   final Outgoing message;
-  final Message written;
+  final Message rocketMessage;
 
   /** The request that carries the message. Written before the phase changes to SENT. */
   private ProxyProducer.@Nullable Request request;
@@ -33,16 +33,16 @@ final class RocketSend {
   private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.WAITING);
 
   /** Lets the next send of the key start. Written before the phase changes to QUEUED. */
-  private @Nullable Runnable next;
+  private @Nullable Runnable startNextSend;
 
   /**
    * Whether the send was already repeated once. Written before the phase changes back to QUEUED.
    */
-  private boolean repeated;
+  private boolean requeued;
 
-  RocketSend(Outgoing message, Message written, SendCallback callback) {
+  RocketSend(Outgoing message, Message rocketMessage, SendCallback callback) {
     this.message = message;
-    this.written = written;
+    this.rocketMessage = rocketMessage;
     this.callback = callback;
   }
 
@@ -51,13 +51,13 @@ final class RocketSend {
   }
 
   /** Queues the send after the earlier ones of its key have ended; false if it has ended itself. */
-  boolean queue(Runnable ended) {
-    next = ended;
+  boolean tryQueue(Runnable ended) {
+    startNextSend = ended;
     return phase.compareAndSet(Phase.WAITING, Phase.QUEUED);
   }
 
   /** Records that the client is about to get the message; false if the send has already ended. */
-  boolean begin(ProxyProducer.Request by) {
+  boolean tryMarkSent(ProxyProducer.Request by) {
     request = by;
     return phase.compareAndSet(Phase.QUEUED, Phase.SENT);
   }
@@ -66,9 +66,9 @@ final class RocketSend {
    * Queues a message that was refused and not stored, to send it in another form. Returns false if
    * the send has ended or was already repeated.
    */
-  boolean queueAgain() {
-    boolean first = !repeated;
-    repeated = true;
+  boolean tryRequeue() {
+    boolean first = !requeued;
+    requeued = true;
     return first && phase.compareAndSet(Phase.SENT, Phase.QUEUED);
   }
 
@@ -87,7 +87,7 @@ final class RocketSend {
    *
    * @param reported runs after the report, and before the next send of the key starts
    */
-  void end(End with, Runnable reported) {
+  void endOnce(End with, Runnable reported) {
     Phase before = phase.getAndSet(Phase.ENDED);
     if (before == Phase.ENDED) {
       return;
@@ -98,8 +98,8 @@ final class RocketSend {
       log.warn("The callback of {} failed", message, failure);
     }
     reported.run();
-    if (before != Phase.WAITING && next != null) {
-      next.run();
+    if (before != Phase.WAITING && startNextSend != null) {
+      startNextSend.run();
     }
   }
 }

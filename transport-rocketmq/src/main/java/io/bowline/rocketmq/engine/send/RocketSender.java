@@ -28,24 +28,25 @@ import java.util.concurrent.ScheduledExecutorService;
  */
 public final class RocketSender {
   /** How long after its deadline a send may end. */
-  private static final Duration MOST_LATE = Duration.ofMillis(100);
+  private static final Duration MAX_DEADLINE_DELAY = Duration.ofMillis(100);
 
   private final RocketSettings settings;
   private final RocketMessages messages;
   private final ProxyProducer producer;
   private final NormalTopics normalTopics;
-  private final KeySends sends = new KeySends();
+  private final KeySends sendsByKey = new KeySends();
 
   /** Topics that have existed, for which "not found" means that their brokers are unavailable. */
-  private final Set<String> seen = ConcurrentHashMap.newKeySet();
+  private final Set<String> existingTopics = ConcurrentHashMap.newKeySet();
 
   /** Paces all sends that have not ended. Their number is bounded by the producer's window. */
   private final SendPacing<RocketSend> pacing;
 
-  private final ExecutorService thread =
-      Threads.pool("bowline-rocketmq-sending", 1, Duration.ofMinutes(1));
-  private final ScheduledExecutorService clock =
-      Executors.newSingleThreadScheduledExecutor(Threads.daemons("bowline-rocketmq-deadlines"));
+  private final ExecutorService sendExecutor =
+      Threads.newPool("bowline-rocketmq-sending", 1, Duration.ofMinutes(1));
+  private final ScheduledExecutorService deadlineTimer =
+      Executors.newSingleThreadScheduledExecutor(
+          Threads.daemonFactory("bowline-rocketmq-deadlines"));
 
   private volatile boolean closed;
 
@@ -56,103 +57,111 @@ public final class RocketSender {
     normalTopics = new NormalTopics(messages.client());
     pacing = new SendPacing<>(settings.confirmTimeout(), System.nanoTime());
     long every =
-        Math.max(1, Math.min(MOST_LATE.toMillis(), settings.confirmTimeout().toMillis() / 10));
-    var unused = Threads.repeat(clock, Duration.ofMillis(every), this::failOverdue);
+        Math.max(
+            1, Math.min(MAX_DEADLINE_DELAY.toMillis(), settings.confirmTimeout().toMillis() / 10));
+    var unused = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::failOverdue);
   }
 
   /** Records that a topic exists. */
-  public void saw(String topic) {
-    if (!seen.contains(topic)) {
-      seen.add(topic);
+  public void markTopicExists(String topic) {
+    if (!existingTopics.contains(topic)) {
+      existingTopics.add(topic);
     }
   }
 
   public void handOver(Outgoing message, SendCallback callback) {
     if (closed) {
-      callback.failed(closedBefore(message));
+      callback.failed(closedFailure(message));
       return;
     }
     RocketSend send;
     try {
-      send = new RocketSend(message, messages.written(message), callback);
+      send = new RocketSend(message, messages.toRocketMessage(message), callback);
     } catch (RuntimeException e) {
-      callback.failed(failure(message, e));
+      callback.failed(toSendFailure(message, e));
       return;
     }
     Ticket<RocketSend> ticket =
         pacing.add(send, message.topic(), message.lane(), message.body().length, System.nanoTime());
-    sends.add(message, ended -> ready(ticket, ended));
+    sendsByKey.add(message, ended -> onKeyFree(ticket, ended));
   }
 
-  private static TransportException closedBefore(Outgoing message) {
+  private static TransportException closedFailure(Outgoing message) {
     return new TransportException(
         Verdict.REFUSED, message + " was not sent: this transport is closed");
   }
 
   /** Starts a send, as far as the pacing allows, after the earlier sends of its key have ended. */
-  private void ready(Ticket<RocketSend> ticket, Runnable ended) {
-    if (!ticket.send.queue(ended)) {
+  private void onKeyFree(Ticket<RocketSend> ticket, Runnable ended) {
+    if (!ticket.send.tryQueue(ended)) {
       ended.run();
-    } else if (pacing.ready(ticket, System.nanoTime())) {
-      start(ticket);
+    } else if (pacing.tryStart(ticket, System.nanoTime())) {
+      scheduleRequest(ticket);
     }
   }
 
-  private void start(Ticket<RocketSend> ticket) {
+  private void scheduleRequest(Ticket<RocketSend> ticket) {
     try {
-      thread.execute(() -> call(ticket));
+      sendExecutor.execute(() -> sendRequest(ticket));
     } catch (RejectedExecutionException e) {
-      end(ticket, false, (callback, sent) -> callback.failed(closedBefore(ticket.send.message)));
+      endSend(
+          ticket, false, (callback, sent) -> callback.failed(closedFailure(ticket.send.message)));
     }
   }
 
   /** Calls the client, unless the time limit passed while the message waited. */
-  private void call(Ticket<RocketSend> ticket) {
+  private void sendRequest(Ticket<RocketSend> ticket) {
     Outgoing message = ticket.send.message;
     ProxyProducer.Request request =
-        producer.request(normalTopics.fitted(ticket.send.written), message.lane());
-    if (ticket.send.begin(request)) {
+        producer.newRequest(
+            normalTopics.adaptToTopicType(ticket.send.rocketMessage), message.lane());
+    if (ticket.send.tryMarkSent(request)) {
       request.send(
           id -> {
-            saw(message.topic());
-            end(ticket, true, (callback, sent) -> callback.confirmed(receipt(message, id)));
+            markTopicExists(message.topic());
+            endSend(ticket, true, (callback, sent) -> callback.confirmed(toReceipt(message, id)));
           },
-          failure -> failed(ticket, failure));
+          failure -> onRequestFailed(ticket, failure));
     }
   }
 
-  private void failed(Ticket<RocketSend> ticket, Throwable failure) {
+  private void onRequestFailed(Ticket<RocketSend> ticket, Throwable failure) {
     RocketSend send = ticket.send;
-    if (normalTopics.learn(send.written.getTopic(), failure) && send.queueAgain()) {
-      start(ticket);
+    if (normalTopics.recordTypeFromRefusal(send.rocketMessage.getTopic(), failure)
+        && send.tryRequeue()) {
+      scheduleRequest(ticket);
     } else {
-      end(
+      endSend(
           ticket,
-          RocketVerdicts.isAnswer(failure),
-          (callback, sent) -> callback.failed(failure(send.message, failure)));
+          RocketVerdicts.isAnswerFromProxy(failure),
+          (callback, sent) -> callback.failed(toSendFailure(send.message, failure)));
     }
   }
 
-  private void end(Ticket<RocketSend> ticket, boolean answered, RocketSend.End with) {
-    ticket.send.end(
-        with, () -> pacing.ended(ticket, answered, System.nanoTime()).forEach(this::start));
+  private void endSend(Ticket<RocketSend> ticket, boolean answered, RocketSend.End with) {
+    ticket.send.endOnce(
+        with,
+        () ->
+            pacing
+                .endAndStartNext(ticket, answered, System.nanoTime())
+                .forEach(this::scheduleRequest));
   }
 
   private void failOverdue() {
-    for (Ticket<RocketSend> ticket : pacing.overdue(System.nanoTime())) {
-      giveUp(ticket, "within " + settings.confirmTimeout());
+    for (Ticket<RocketSend> ticket : pacing.findOverdue(System.nanoTime())) {
+      failUnanswered(ticket, "within " + settings.confirmTimeout());
     }
   }
 
   /** Ends withdrawn sends, and cancels their requests, which may be waiting for a connection. */
   public void dropWithdrawnSends() {
-    pacing.all().stream()
+    pacing.openTickets().stream()
         .filter(ticket -> ticket.send.isWithdrawn())
-        .forEach(ticket -> giveUp(ticket, "before its relay withdrew it"));
+        .forEach(ticket -> failUnanswered(ticket, "before its relay withdrew it"));
   }
 
-  private void giveUp(Ticket<RocketSend> ticket, String when) {
-    end(
+  private void failUnanswered(Ticket<RocketSend> ticket, String when) {
+    endSend(
         ticket,
         false,
         (callback, sent) -> {
@@ -171,34 +180,38 @@ public final class RocketSender {
         });
   }
 
-  private static Receipt receipt(Outgoing message, String id) {
+  private static Receipt toReceipt(Outgoing message, String id) {
     return new Receipt(message.messageId(), message.topic(), message.lane(), id);
   }
 
-  private TransportException failure(Outgoing message, Throwable failure) {
-    if (RocketVerdicts.unwrapped(failure) instanceof TransportException ours) {
+  private TransportException toSendFailure(Outgoing message, Throwable failure) {
+    if (RocketVerdicts.unwrap(failure) instanceof TransportException ours) {
       return ours;
     }
     String text =
         "%s was not confirmed by RocketMQ at %s: %s"
-            .formatted(message, settings.endpoints(), RocketVerdicts.described(failure));
-    return RocketVerdicts.isOfMessage(failure)
+            .formatted(message, settings.endpoints(), RocketVerdicts.describe(failure));
+    return RocketVerdicts.isMessageFault(failure)
         ? TransportException.ofMessage(text, failure)
         : new TransportException(
-            RocketVerdicts.of(failure, seen.contains(message.topic())), text, failure);
+            RocketVerdicts.verdictOf(failure, existingTopics.contains(message.topic())),
+            text,
+            failure);
   }
 
   /** Refuses new sends, waits for those in flight, at most the confirm timeout, and ends. */
   public void close() {
     closed = true;
     try {
-      pacing.awaitNone();
+      pacing.awaitAllEnded();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    clock.shutdown();
-    thread.shutdownNow();
+    deadlineTimer.shutdown();
+    sendExecutor.shutdownNow();
     producer.close();
-    pacing.all().forEach(ticket -> giveUp(ticket, "before the transport was closed"));
+    pacing
+        .openTickets()
+        .forEach(ticket -> failUnanswered(ticket, "before the transport was closed"));
   }
 }

@@ -31,25 +31,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class SendPacing<T> {
   /** The lowest limit of bytes in flight, which also applies at first and after a pause. */
-  static final int FIRST_BYTES = 32 << 10;
+  static final int MIN_LIMIT_BYTES = 32 << 10;
 
   /** About what a request takes besides the body. */
-  static final int REQUEST_BYTES = 1 << 10;
+  static final int REQUEST_OVERHEAD_BYTES = 1 << 10;
 
   /** After this time without sends the byte limit is reset, since the link may have changed. */
-  private static final long PAUSE_NANOS = 1_000_000_000;
+  private static final long IDLE_RESET_NANOS = 1_000_000_000;
 
   /** One send, from its hand-over to its end. */
   static final class Ticket<T> {
     final T send;
     private final Lane<T> lane;
     private final int bytes;
-    private final long since;
+    private final long addedAtNanos;
 
     /** The time of the last known answer to a send that started before this one. */
-    private long answerAheadAt;
+    private long lastAnswerAheadNanos;
 
-    private long startedAt;
+    private long startedAtNanos;
     private boolean started;
     private boolean ended;
     private @Nullable Ticket<T> earlier;
@@ -59,7 +59,7 @@ final class SendPacing<T> {
       this.send = send;
       this.lane = lane;
       this.bytes = bytes;
-      since = now;
+      addedAtNanos = now;
     }
   }
 
@@ -107,74 +107,76 @@ final class SendPacing<T> {
   private record Destination(String topic, int lane) {}
 
   private static final class Lane<T> {
-    private final Set<Ticket<T>> ready = new LinkedHashSet<>();
-    private int open;
-    private int started;
-    private long progressAt;
-    private boolean inTurns;
+    private final Set<Ticket<T>> readyTickets = new LinkedHashSet<>();
+    private int openSends;
+    private int startedSends;
+    private long lastProgressNanos;
+    private boolean queuedForLimit;
   }
 
-  private final long timeout;
-  private final Chain<T> waiting = new Chain<>();
-  private final Chain<T> started = new Chain<>();
+  private final long timeoutNanos;
+  private final Chain<T> waitingTickets = new Chain<>();
+  private final Chain<T> startedTickets = new Chain<>();
 
-  /** Idle lanes stay until the next call of {@link #overdue}, since most are used again by then. */
+  /**
+   * Idle lanes stay until the next call of {@link #findOverdue}, since most are used again by then.
+   */
   private final Map<Destination, Lane<T>> lanes = new HashMap<>();
 
   /** The lanes with sends that wait only for the limit; some may have none any more. */
-  private final Deque<Lane<T>> turns = new ArrayDeque<>();
+  private final Deque<Lane<T>> lanesAwaitingLimit = new ArrayDeque<>();
 
-  private int open;
+  private int totalOpenSends;
   private long startedBytes;
-  private long limit = FIRST_BYTES;
-  private long answeredAt;
+  private long limitBytes = MIN_LIMIT_BYTES;
+  private long lastAnswerNanos;
 
-  SendPacing(Duration timeout, long now) {
-    this.timeout = timeout.toNanos();
-    answeredAt = now;
+  SendPacing(Duration confirmTimeout, long now) {
+    this.timeoutNanos = confirmTimeout.toNanos();
+    lastAnswerNanos = now;
   }
 
-  /** Registers a send, which waits until {@link #ready} is called for it. */
+  /** Registers a send, which waits until {@link #tryStart} is called for it. */
   synchronized Ticket<T> add(T send, String topic, int number, int bodyBytes, long now) {
-    if (open == 0 && now - answeredAt > PAUSE_NANOS) {
-      limit = FIRST_BYTES;
+    if (totalOpenSends == 0 && now - lastAnswerNanos > IDLE_RESET_NANOS) {
+      limitBytes = MIN_LIMIT_BYTES;
     }
     Lane<T> lane = lanes.computeIfAbsent(new Destination(topic, number), to -> new Lane<>());
-    if (lane.open++ == 0) {
-      lane.progressAt = now;
+    if (lane.openSends++ == 0) {
+      lane.lastProgressNanos = now;
     }
-    open++;
-    Ticket<T> ticket = new Ticket<>(send, lane, bodyBytes + REQUEST_BYTES, now);
-    waiting.add(ticket);
+    totalOpenSends++;
+    Ticket<T> ticket = new Ticket<>(send, lane, bodyBytes + REQUEST_OVERHEAD_BYTES, now);
+    waitingTickets.add(ticket);
     return ticket;
   }
 
-  /** Starts a send if it may; otherwise {@link #ended} returns it later. */
-  synchronized boolean ready(Ticket<T> ticket, long now) {
+  /** Starts a send if it may; otherwise {@link #endAndStartNext} returns it later. */
+  synchronized boolean tryStart(Ticket<T> ticket, long now) {
     if (ticket.ended) {
       return false;
     }
     Lane<T> lane = ticket.lane;
-    if (lane.started == 0 || startedBytes < limit) {
-      start(ticket, now);
+    if (lane.startedSends == 0 || startedBytes < limitBytes) {
+      markStarted(ticket, now);
       return true;
     }
-    lane.ready.add(ticket);
-    if (!lane.inTurns) {
-      lane.inTurns = true;
-      turns.add(lane);
+    lane.readyTickets.add(ticket);
+    if (!lane.queuedForLimit) {
+      lane.queuedForLimit = true;
+      lanesAwaitingLimit.add(lane);
     }
     return false;
   }
 
-  private void start(Ticket<T> ticket, long now) {
-    waiting.remove(ticket);
+  private void markStarted(Ticket<T> ticket, long now) {
+    waitingTickets.remove(ticket);
     ticket.started = true;
-    ticket.startedAt = now;
-    ticket.answerAheadAt = answeredAt;
-    ticket.lane.started++;
+    ticket.startedAtNanos = now;
+    ticket.lastAnswerAheadNanos = lastAnswerNanos;
+    ticket.lane.startedSends++;
     startedBytes += ticket.bytes;
-    started.add(ticket);
+    startedTickets.add(ticket);
   }
 
   /**
@@ -183,90 +185,94 @@ final class SendPacing<T> {
    * @param answered whether a proxy answered it, with any result
    * @return the sends that start now
    */
-  synchronized List<Ticket<T>> ended(Ticket<T> ticket, boolean answered, long now) {
+  synchronized List<Ticket<T>> endAndStartNext(Ticket<T> ticket, boolean answered, long now) {
     Lane<T> lane = ticket.lane;
     ticket.ended = true;
-    lane.open--;
-    if (--open == 0) {
+    lane.openSends--;
+    if (--totalOpenSends == 0) {
       notifyAll();
     }
     if (!ticket.started) {
-      waiting.remove(ticket);
-      lane.ready.remove(ticket);
+      waitingTickets.remove(ticket);
+      lane.readyTickets.remove(ticket);
       return List.of();
     }
     if (answered) {
-      answeredAt = latest(answeredAt, now);
-      ticket.answerAheadAt = answeredAt;
-      adapt(ticket.bytes, now - ticket.startedAt);
+      lastAnswerNanos = laterOf(lastAnswerNanos, now);
+      ticket.lastAnswerAheadNanos = lastAnswerNanos;
+      adaptLimit(ticket.bytes, now - ticket.startedAtNanos);
     }
-    lane.progressAt = latest(lane.progressAt, ticket.answerAheadAt);
-    unlink(ticket);
-    return turns.isEmpty() ? List.of() : startMore(lane, now);
+    lane.lastProgressNanos = laterOf(lane.lastProgressNanos, ticket.lastAnswerAheadNanos);
+    removeStarted(ticket);
+    return lanesAwaitingLimit.isEmpty() ? List.of() : startMore(lane, now);
   }
 
   /** Doubles the limit with each round of quick answers, and halves it with each of slow ones. */
-  private void adapt(int bytes, long delay) {
-    if (delay > timeout / 2) {
-      limit = Math.max(FIRST_BYTES, limit - bytes / 2);
-    } else if (delay < timeout / 4 && !turns.isEmpty()) {
-      limit += bytes;
+  private void adaptLimit(int bytes, long delayNanos) {
+    if (delayNanos > timeoutNanos / 2) {
+      limitBytes = Math.max(MIN_LIMIT_BYTES, limitBytes - bytes / 2);
+    } else if (delayNanos < timeoutNanos / 4 && !lanesAwaitingLimit.isEmpty()) {
+      limitBytes += bytes;
     }
   }
 
-  private void unlink(Ticket<T> ticket) {
-    ticket.lane.started--;
+  private void removeStarted(Ticket<T> ticket) {
+    ticket.lane.startedSends--;
     startedBytes -= ticket.bytes;
     if (ticket.later != null) {
-      ticket.later.answerAheadAt = latest(ticket.later.answerAheadAt, ticket.answerAheadAt);
+      ticket.later.lastAnswerAheadNanos =
+          laterOf(ticket.later.lastAnswerAheadNanos, ticket.lastAnswerAheadNanos);
     }
-    started.remove(ticket);
+    startedTickets.remove(ticket);
   }
 
   private List<Ticket<T>> startMore(Lane<T> freed, long now) {
     List<Ticket<T>> starting = new ArrayList<>();
-    if (freed.started == 0) {
+    if (freed.startedSends == 0) {
       startNext(freed, starting, now);
     }
-    while (!turns.isEmpty() && (startedBytes < limit || turns.element().ready.isEmpty())) {
-      Lane<T> lane = turns.remove();
+    while (!lanesAwaitingLimit.isEmpty()
+        && (startedBytes < limitBytes || lanesAwaitingLimit.element().readyTickets.isEmpty())) {
+      Lane<T> lane = lanesAwaitingLimit.remove();
       startNext(lane, starting, now);
-      lane.inTurns = !lane.ready.isEmpty();
-      if (lane.inTurns) {
-        turns.add(lane);
+      lane.queuedForLimit = !lane.readyTickets.isEmpty();
+      if (lane.queuedForLimit) {
+        lanesAwaitingLimit.add(lane);
       }
     }
     return starting;
   }
 
   private void startNext(Lane<T> lane, List<Ticket<T>> starting, long now) {
-    if (!lane.ready.isEmpty()) {
-      Ticket<T> ticket = lane.ready.iterator().next();
-      lane.ready.remove(ticket);
-      start(ticket, now);
+    if (!lane.readyTickets.isEmpty()) {
+      Ticket<T> ticket = lane.readyTickets.iterator().next();
+      lane.readyTickets.remove(ticket);
+      markStarted(ticket, now);
       starting.add(ticket);
     }
   }
 
   /** The overdue sends; waiting ones first, so that the end of another does not start them. */
-  synchronized List<Ticket<T>> overdue(long now) {
-    lanes.values().removeIf(lane -> lane.open == 0);
+  synchronized List<Ticket<T>> findOverdue(long now) {
+    lanes.values().removeIf(lane -> lane.openSends == 0);
     List<Ticket<T>> unanswered = new ArrayList<>();
     Set<Lane<T>> seen = new HashSet<>();
-    for (Ticket<T> each = started.oldest; each != null; each = each.later) {
+    for (Ticket<T> each = startedTickets.oldest; each != null; each = each.later) {
       if (each.earlier != null) {
-        each.answerAheadAt = latest(each.answerAheadAt, each.earlier.answerAheadAt);
+        each.lastAnswerAheadNanos =
+            laterOf(each.lastAnswerAheadNanos, each.earlier.lastAnswerAheadNanos);
       }
       if (seen.add(each.lane)) {
-        each.lane.progressAt = latest(each.lane.progressAt, each.answerAheadAt);
+        each.lane.lastProgressNanos =
+            laterOf(each.lane.lastProgressNanos, each.lastAnswerAheadNanos);
       }
-      if (now - latest(each.since, each.answerAheadAt) >= timeout) {
+      if (now - laterOf(each.addedAtNanos, each.lastAnswerAheadNanos) >= timeoutNanos) {
         unanswered.add(each);
       }
     }
     List<Ticket<T>> overdue = new ArrayList<>();
-    for (Ticket<T> each : waiting.toList()) {
-      if (now - latest(each.since, each.lane.progressAt) >= timeout) {
+    for (Ticket<T> each : waitingTickets.toList()) {
+      if (now - laterOf(each.addedAtNanos, each.lane.lastProgressNanos) >= timeoutNanos) {
         overdue.add(each);
       }
     }
@@ -275,21 +281,21 @@ final class SendPacing<T> {
   }
 
   /** All sends that have not ended, waiting ones first. */
-  synchronized List<Ticket<T>> all() {
-    List<Ticket<T>> all = waiting.toList();
-    all.addAll(started.toList());
+  synchronized List<Ticket<T>> openTickets() {
+    List<Ticket<T>> all = waitingTickets.toList();
+    all.addAll(startedTickets.toList());
     return all;
   }
 
   /** Waits until all sends have ended, at most the timeout. */
-  synchronized void awaitNone() throws InterruptedException {
-    long end = System.nanoTime() + timeout;
-    for (long left = timeout; open > 0 && left > 0; left = end - System.nanoTime()) {
+  synchronized void awaitAllEnded() throws InterruptedException {
+    long end = System.nanoTime() + timeoutNanos;
+    for (long left = timeoutNanos; totalOpenSends > 0 && left > 0; left = end - System.nanoTime()) {
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
   }
 
-  private static long latest(long one, long other) {
+  private static long laterOf(long one, long other) {
     return one - other > 0 ? one : other;
   }
 }

@@ -195,7 +195,7 @@ final class RocketSecurityIT {
       boss.admin().ensure(TopicSpec.of(other));
     }
     String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
-    allow(user, "Topic:" + RocketNames.topic(topic));
+    allow(user, "Topic:" + RocketNames.toBrokerTopic(topic));
     String proxyOnly = server.address().substring(0, server.address().indexOf('?'));
     Map<String, String> tls = trusting(CERTIFICATES.trustStore());
     try (Transport writer = openAt(proxyOnly, user + ":" + PASSWORD + "@", tls)) {
@@ -215,7 +215,7 @@ final class RocketSecurityIT {
       boss.admin().ensure(TopicSpec.of(forbidden));
     }
     String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
-    allow(user, "Topic:" + RocketNames.topic(topic));
+    allow(user, "Topic:" + RocketNames.toBrokerTopic(topic));
     try (Transport writer = openAtProxy(user)) {
       TransportException refused = failure(writer, forbidden);
       assertEquals(Verdict.REFUSED, refused.verdict());
@@ -231,7 +231,7 @@ final class RocketSecurityIT {
       boss.admin().ensure(TopicSpec.of(topic));
     }
     String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
-    allow(user, "Topic:" + RocketNames.topic(topic));
+    allow(user, "Topic:" + RocketNames.toBrokerTopic(topic));
     DefaultMQAdminExt tools = bossTools();
     try (Transport used = openAtProxy(user);
         Transport unused = openAtProxy(user)) {
@@ -257,7 +257,7 @@ final class RocketSecurityIT {
     allow(
         user,
         List.of("Create", "Get", "Update", "Pub", "Sub"),
-        "Topic:" + RocketNames.topic(topic),
+        "Topic:" + RocketNames.toBrokerTopic(topic),
         "Group:g");
     grant(user, List.of("List"), ALL_GROUPS);
     AtomicReference<String> password = new AtomicReference<>(PASSWORD);
@@ -300,7 +300,7 @@ final class RocketSecurityIT {
       assertEquals(Durability.LOCAL_SYNC, boss.admin().audit(topic).durability());
     }
     String user = "writer" + UUID.randomUUID().toString().substring(0, 8);
-    allow(user, "Topic:" + RocketNames.topic(topic));
+    allow(user, "Topic:" + RocketNames.toBrokerTopic(topic));
     Map<String, String> tls = trusting(CERTIFICATES.trustStore());
     try (Transport writer = openAt(server.address(), user + ":" + PASSWORD + "@", tls)) {
       TopicAudit audit = writer.admin().audit(topic);
@@ -324,7 +324,7 @@ final class RocketSecurityIT {
       boss.admin().ensure(TopicSpec.of(topic).groups("g"));
     }
     String user = "service" + UUID.randomUUID().toString().substring(0, 8);
-    allow(user, "Topic:" + RocketNames.topic(topic), "Group:g");
+    allow(user, "Topic:" + RocketNames.toBrokerTopic(topic), "Group:g");
     Map<String, String> tls = trusting(CERTIFICATES.trustStore());
     try (Transport service = openAt(server.address(), user + ":" + PASSWORD + "@", tls)) {
       service.send(message(topic, "hello")).join();
@@ -339,7 +339,7 @@ final class RocketSecurityIT {
   @Test
   @Order(1)
   void ensureTheAuditAndTheBacklogNeedNoMoreThanTheManualSays() throws Exception {
-    String onTopic = "Topic:" + RocketNames.topic(topic);
+    String onTopic = "Topic:" + RocketNames.toBrokerTopic(topic);
     ListAppender<ILoggingEvent> warnings = new ListAppender<>();
     Logger log = (Logger) LoggerFactory.getLogger(RocketAdmin.class);
     log.addAppender(warnings);
@@ -361,7 +361,7 @@ final class RocketSecurityIT {
       assertEquals(0, watcher.admin().backlog(topic, "g").messages());
     }
     try (Transport lister = openWith(List.of("List"), "Topic:*")) {
-      assertTrue(lister.admin().topics().contains(RocketNames.topic(topic)));
+      assertTrue(lister.admin().topics().contains(RocketNames.toBrokerTopic(topic)));
     }
   }
 
@@ -453,7 +453,7 @@ final class RocketSecurityIT {
         () -> {
           TransportException failed = failure(transport, topic);
           assertEquals(Verdict.NOT_STORED, failed.verdict(), failed.getMessage());
-          return RocketVerdicts.provesNoTrust(failed);
+          return RocketVerdicts.isCertificateRejected(failed);
         });
   }
 

@@ -27,7 +27,7 @@ final class BrokerFindingsTest {
 
   private static Status status(String check, BrokerFacts... brokers) {
     return new BrokerFindings("t", Fact.of(List.of(brokers)))
-        .all().stream()
+        .checkAll().stream()
             .filter(one -> one.check().name().equals(check))
             .findFirst()
             .orElseThrow()

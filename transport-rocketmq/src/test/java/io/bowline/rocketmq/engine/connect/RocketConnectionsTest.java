@@ -264,7 +264,8 @@ final class RocketConnectionsTest {
     Login login = new Login(RocketSettings.of(config.credentials(keys::get)), new Workers());
     keys.set(Credentials.of("new", "secret"));
     Patience.until(
-        "the new keys are used", () -> Credentials.of("new", "secret").equals(login.current()));
+        "the new keys are used",
+        () -> Credentials.of("new", "secret").equals(login.currentCredentials()));
   }
 
   @Test
@@ -299,7 +300,8 @@ final class RocketConnectionsTest {
   void theRoutineChecksOfManyMembersTakeTurns() {
     WatchSchedule schedule = new WatchSchedule(new Workers());
     long now = System.nanoTime();
-    List<Long> millis = Stream.generate(() -> schedule.takeTurn(now) / 1_000_000).limit(3).toList();
+    List<Long> millis =
+        Stream.generate(() -> schedule.reserveSlot(now) / 1_000_000).limit(3).toList();
     assertEquals(List.of(5_000L, 5_500L, 6_000L), millis);
   }
 }

@@ -25,26 +25,26 @@ final class RocketSettingsTest {
   void theDefaultsAreTheDocumentedOnes() {
     RocketSettings settings = settings("rocketmq://mq.example");
     assertEquals("mq.example:8081", settings.endpoints());
-    assertTrue(settings.namesrv().isEmpty());
-    assertEquals(64, settings.lanes());
-    assertEquals(8, settings.queues());
-    assertEquals(4, settings.receivers());
-    assertEquals(Duration.ofSeconds(30), settings.invisible());
-    assertEquals(Duration.ofSeconds(5), settings.await());
+    assertTrue(settings.nameServers().isEmpty());
+    assertEquals(64, settings.defaultLanes());
+    assertEquals(8, settings.queuesPerBroker());
+    assertEquals(4, settings.receivesPerMaster());
+    assertEquals(Duration.ofSeconds(30), settings.invisibleTime());
+    assertEquals(Duration.ofSeconds(5), settings.longPollTimeout());
     assertTrue(settings.sslEnabled());
   }
 
   @Test
   void blanksAndQuotesAroundAValueAreIgnored() {
     assertEquals(
-        "n1:9876", settings("rocketmq://h?namesrv='n1:9876' &lanes=4").namesrv().orElseThrow());
+        "n1:9876", settings("rocketmq://h?namesrv='n1:9876' &lanes=4").nameServers().orElseThrow());
   }
 
   @Test
   void severalProxiesAndNameServersAreJoined() {
     RocketSettings settings = settings("rocketmq://10.0.0.1,10.0.0.2:81?namesrv=n1:9876,n2:9876");
     assertEquals("10.0.0.1:8081;10.0.0.2:81", settings.endpoints());
-    assertEquals("n1:9876;n2:9876", settings.namesrv().orElseThrow());
+    assertEquals("n1:9876;n2:9876", settings.nameServers().orElseThrow());
   }
 
   @Test

@@ -155,12 +155,12 @@ final class RocketVerdictsTest {
     Verdict expected = CODES.get(code);
     assertNotNull(expected, () -> code + " is new: decide what it proves, and add it here");
     ClientException failure = answered(code, "said");
-    assertEquals(expected, RocketVerdicts.of(failure, false));
-    assertEquals(expected, RocketVerdicts.of(new CompletionException(failure), false));
-    assertTrue(RocketVerdicts.isAnswer(failure));
+    assertEquals(expected, RocketVerdicts.verdictOf(failure, false));
+    assertEquals(expected, RocketVerdicts.verdictOf(new CompletionException(failure), false));
+    assertTrue(RocketVerdicts.isAnswerFromProxy(failure));
     boolean ofMessage =
         code.name().matches("PAYLOAD_.*|MESSAGE_(BODY_|PROPERTIES_).*|ILLEGAL_MESSAGE_(TAG|.*KEY)");
-    assertEquals(ofMessage, RocketVerdicts.isOfMessage(failure));
+    assertEquals(ofMessage, RocketVerdicts.isMessageFault(failure));
   }
 
   @Test
@@ -181,7 +181,7 @@ final class RocketVerdictsTest {
   @Test
   void aStatusThatTheClientDoesNotKnowIsUnknown() {
     Throwable later = new ClientException(47_123, "request", "a code of the future");
-    assertEquals(UNKNOWN, RocketVerdicts.of(later, false));
+    assertEquals(UNKNOWN, RocketVerdicts.verdictOf(later, false));
   }
 
   static Stream<Arguments> failuresOfTheClient() {
@@ -227,11 +227,11 @@ final class RocketVerdictsTest {
   @ParameterizedTest(name = "{0} is {2}")
   @MethodSource({"failuresOfTheClient", "endsOfTheWay"})
   void eachFailureHasItsVerdict(String name, Throwable failure, Verdict expected) {
-    assertEquals(expected, RocketVerdicts.of(failure, false), name);
-    assertEquals(expected, RocketVerdicts.of(new CompletionException(failure), false), name);
+    assertEquals(expected, RocketVerdicts.verdictOf(failure, false), name);
+    assertEquals(expected, RocketVerdicts.verdictOf(new CompletionException(failure), false), name);
     assertEquals(
         expected,
-        RocketVerdicts.of(new ExecutionException(new ClientException(failure)), false),
+        RocketVerdicts.verdictOf(new ExecutionException(new ClientException(failure)), false),
         name + ", wrapped by future and client");
   }
 
@@ -240,38 +240,38 @@ final class RocketVerdictsTest {
   void eachStatusOfGrpcIsUnknownUnlessItDeniesAccess(Status.Code code) {
     Throwable failure = code.toStatus().asRuntimeException();
     boolean denied = code == Status.Code.PERMISSION_DENIED || code == Status.Code.UNAUTHENTICATED;
-    assertEquals(denied ? REFUSED : UNKNOWN, RocketVerdicts.of(failure, false));
-    assertEquals(denied ? REFUSED : UNKNOWN, RocketVerdicts.of(failure, true));
+    assertEquals(denied ? REFUSED : UNKNOWN, RocketVerdicts.verdictOf(failure, false));
+    assertEquals(denied ? REFUSED : UNKNOWN, RocketVerdicts.verdictOf(failure, true));
   }
 
   @Test
   void aKnownTopicThatIsNotFoundIsOnlyUnavailable() {
     Throwable notFound = new NotFoundException(40402, "r", "No topic route info");
-    assertEquals(NOT_STORED, RocketVerdicts.of(notFound, true));
-    assertEquals(REFUSED, RocketVerdicts.of(notFound, false));
+    assertEquals(NOT_STORED, RocketVerdicts.verdictOf(notFound, true));
+    assertEquals(REFUSED, RocketVerdicts.verdictOf(notFound, false));
     Throwable untyped =
         new BadRequestException(
             40014,
             "r",
             "TopicMessageType validate failed, the expected type is UNSPECIFIED, but actual FIFO");
-    assertEquals(NOT_STORED, RocketVerdicts.of(untyped, true));
-    assertEquals(REFUSED, RocketVerdicts.of(untyped, false));
+    assertEquals(NOT_STORED, RocketVerdicts.verdictOf(untyped, true));
+    assertEquals(REFUSED, RocketVerdicts.verdictOf(untyped, false));
   }
 
   @Test
   void aTopicWithoutMasterIsNotForbiddenForEver() {
     Throwable away = new ForbiddenException(40300, "r", "no writable queue");
-    assertEquals(NOT_STORED, RocketVerdicts.of(away, false));
+    assertEquals(NOT_STORED, RocketVerdicts.verdictOf(away, false));
   }
 
   @Test
   void aDescriptionIsOneLine() {
-    String text = RocketVerdicts.described(new IllegalArgumentException("wrong\nsee https://x"));
+    String text = RocketVerdicts.describe(new IllegalArgumentException("wrong\nsee https://x"));
     assertEquals("IllegalArgumentException: wrong", text);
   }
 
   @Test
   void aFailureWithoutAMessageIsDescribedByItsType() {
-    assertEquals("TimeoutException", RocketVerdicts.described(new TimeoutException()));
+    assertEquals("TimeoutException", RocketVerdicts.describe(new TimeoutException()));
   }
 }

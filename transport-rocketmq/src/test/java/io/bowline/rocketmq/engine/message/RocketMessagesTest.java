@@ -35,13 +35,14 @@ final class RocketMessagesTest {
   }
 
   private RocketDelivery roundTrip(Outgoing message) {
-    Message written = messages.written(message);
-    return messages.read(Views.of(written), new MessagePosition("broker-a/3", 7, "x"), 1, TOPIC);
+    Message written = messages.toRocketMessage(message);
+    return messages.toDelivery(
+        Views.of(written), new MessagePosition("broker-a/3", 7, "x"), 1, TOPIC);
   }
 
   @Test
   void theLaneIsTheMessageGroup() {
-    Message written = messages.written(outgoing("k", Map.of(), new byte[] {1}));
+    Message written = messages.toRocketMessage(outgoing("k", Map.of(), new byte[] {1}));
     assertEquals("L5", written.getMessageGroup().orElseThrow());
     assertEquals("orders--new", written.getTopic());
     assertEquals(5, roundTrip(outgoing("k", Map.of(), new byte[] {1})).lane());
@@ -69,7 +70,7 @@ final class RocketMessagesTest {
   void noReservedNameIsWritten() {
     Map<String, String> headers = new LinkedHashMap<>();
     MessageConst.STRING_HASH_SET.forEach(name -> headers.put(name, "x"));
-    Message written = messages.written(outgoing(null, headers, new byte[] {1}));
+    Message written = messages.toRocketMessage(outgoing(null, headers, new byte[] {1}));
     assertTrue(
         written.getProperties().keySet().stream()
             .noneMatch(MessageConst.STRING_HASH_SET::contains));
@@ -80,7 +81,7 @@ final class RocketMessagesTest {
     Map<String, String> headers =
         Map.of("type", "Order \u00fc", "X-Trace", "1-2", "bowline-stamp", "1;i=a");
     assertEquals(
-        headers, messages.written(outgoing(null, headers, new byte[] {1})).getProperties());
+        headers, messages.toRocketMessage(outgoing(null, headers, new byte[] {1})).getProperties());
   }
 
   @Test
@@ -90,10 +91,11 @@ final class RocketMessagesTest {
     }
     assertEquals(
         List.of("user-7"),
-        List.copyOf(messages.written(outgoing("user-7", Map.of(), new byte[] {1})).getKeys()));
+        List.copyOf(
+            messages.toRocketMessage(outgoing("user-7", Map.of(), new byte[] {1})).getKeys()));
     assertEquals(
         List.of(),
-        List.copyOf(messages.written(outgoing("a b", Map.of(), new byte[] {1})).getKeys()));
+        List.copyOf(messages.toRocketMessage(outgoing("a b", Map.of(), new byte[] {1})).getKeys()));
     assertNull(roundTrip(outgoing(null, Map.of(), new byte[] {1})).key());
   }
 
@@ -109,7 +111,7 @@ final class RocketMessagesTest {
     TransportException refused =
         assertThrows(
             TransportException.class,
-            () -> messages.written(outgoing(null, headers, new byte[] {1})));
+            () -> messages.toRocketMessage(outgoing(null, headers, new byte[] {1})));
     assertEquals(Verdict.REFUSED, refused.verdict());
     assertFalse(String.valueOf(refused.getMessage()).contains("xxx"), "no value is shown");
   }
@@ -125,7 +127,7 @@ final class RocketMessagesTest {
 
   private List<String> indexKeys(Optional<RawMessage> raw) {
     Outgoing message = new Outgoing("id-1", "orders", 5, "k7", Map.of(), new byte[0], raw);
-    return List.copyOf(messages.written(message).getKeys());
+    return List.copyOf(messages.toRocketMessage(message).getKeys());
   }
 
   @Test
@@ -138,7 +140,7 @@ final class RocketMessagesTest {
             .setBody(new byte[] {1})
             .build();
     RocketDelivery read =
-        messages.read(Views.of(plain), new MessagePosition("broker-a/3", 7, "x"), 1, TOPIC);
+        messages.toDelivery(Views.of(plain), new MessagePosition("broker-a/3", 7, "x"), 1, TOPIC);
     assertEquals("user-7", read.key());
     assertTrue(read.lane() >= 0 && read.lane() < 8);
   }
@@ -147,15 +149,15 @@ final class RocketMessagesTest {
   void aMessageWithoutGroupHasTheLaneOfItsQueueAndNoKey() {
     Message plain = client.newMessageBuilder().setTopic("orders").setBody(new byte[] {1}).build();
     RocketDelivery read =
-        messages.read(Views.of(plain), new MessagePosition("broker-a/11", 7, "x"), 1, TOPIC);
+        messages.toDelivery(Views.of(plain), new MessagePosition("broker-a/11", 7, "x"), 1, TOPIC);
     assertNull(read.key());
     assertEquals(3, read.lane());
   }
 
   @Test
   void impossibleNamesAreRefused() {
-    assertThrows(TransportException.class, () -> RocketNames.topic("a b"));
-    assertThrows(TransportException.class, () -> RocketNames.group("%RETRY%x"));
-    assertEquals("a--b_c-d", RocketNames.topic("a.b_c-d"));
+    assertThrows(TransportException.class, () -> RocketNames.toBrokerTopic("a b"));
+    assertThrows(TransportException.class, () -> RocketNames.toBrokerGroup("%RETRY%x"));
+    assertEquals("a--b_c-d", RocketNames.toBrokerTopic("a.b_c-d"));
   }
 }

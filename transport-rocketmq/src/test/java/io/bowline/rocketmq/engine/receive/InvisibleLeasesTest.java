@@ -19,90 +19,90 @@ final class InvisibleLeasesTest {
 
   @Test
   void renewalsInFlightAreLimitedAndTheOldestComeFirst() {
-    for (int i = 0; i < InvisibleLeases.MOST_RENEWING; i++) {
-      leases.granted("old" + i, at(0));
+    for (int i = 0; i < InvisibleLeases.MAX_RENEWALS_IN_FLIGHT; i++) {
+      leases.startLease("old" + i, at(0));
     }
-    leases.granted("young", at(1));
-    List<String> first = leases.due(at(11));
-    assertEquals(InvisibleLeases.MOST_RENEWING, first.size());
-    assertEquals(List.of(), leases.due(at(12)));
-    leases.renewed(first.get(0), at(11));
-    assertEquals(List.of("young"), leases.due(at(13)));
+    leases.startLease("young", at(1));
+    List<String> first = leases.beginDueRenewals(at(11));
+    assertEquals(InvisibleLeases.MAX_RENEWALS_IN_FLIGHT, first.size());
+    assertEquals(List.of(), leases.beginDueRenewals(at(12)));
+    leases.onRenewed(first.get(0), at(11));
+    assertEquals(List.of("young"), leases.beginDueRenewals(at(13)));
   }
 
   @Test
   void isRenewedAtAThirdAndOnlyOnce() {
-    leases.granted("a", at(0));
-    assertEquals(List.of(), leases.due(at(9)));
-    assertEquals(List.of("a"), leases.due(at(10)));
-    assertEquals(List.of(), leases.due(at(11)), "it is on its way");
-    assertTrue(leases.renewing("a"));
+    leases.startLease("a", at(0));
+    assertEquals(List.of(), leases.beginDueRenewals(at(9)));
+    assertEquals(List.of("a"), leases.beginDueRenewals(at(10)));
+    assertEquals(List.of(), leases.beginDueRenewals(at(11)), "it is on its way");
+    assertTrue(leases.isRenewing("a"));
   }
 
   @Test
   void aRenewalCountsFromWhenItWasAskedFor() {
-    leases.granted("a", at(0));
-    assertEquals(List.of("a"), leases.due(at(10)));
-    leases.renewed("a", at(10));
-    assertFalse(leases.renewing("a"));
-    assertTrue(leases.valid("a", at(39)));
-    assertFalse(leases.valid("a", at(40)));
-    assertEquals(List.of(), leases.due(at(19)));
-    assertEquals(List.of("a"), leases.due(at(20)));
+    leases.startLease("a", at(0));
+    assertEquals(List.of("a"), leases.beginDueRenewals(at(10)));
+    leases.onRenewed("a", at(10));
+    assertFalse(leases.isRenewing("a"));
+    assertTrue(leases.isValid("a", at(39)));
+    assertFalse(leases.isValid("a", at(40)));
+    assertEquals(List.of(), leases.beginDueRenewals(at(19)));
+    assertEquals(List.of("a"), leases.beginDueRenewals(at(20)));
   }
 
   @Test
   void aLeaseIsLostAfterAFailedRenewal() {
-    leases.granted("a", at(0));
-    assertEquals(List.of("a"), leases.due(at(10)));
-    leases.failed("a");
-    assertFalse(leases.valid("a", at(11)));
-    assertEquals(List.of(), leases.due(at(20)));
-    assertEquals(List.of("a"), leases.lost(at(21)));
-    assertEquals(List.of(), leases.lost(at(29)), "reported once");
-    leases.renewed("a", at(10));
-    assertFalse(leases.valid("a", at(22)));
+    leases.startLease("a", at(0));
+    assertEquals(List.of("a"), leases.beginDueRenewals(at(10)));
+    leases.onRenewalFailed("a");
+    assertFalse(leases.isValid("a", at(11)));
+    assertEquals(List.of(), leases.beginDueRenewals(at(20)));
+    assertEquals(List.of("a"), leases.removeLost(at(21)));
+    assertEquals(List.of(), leases.removeLost(at(29)), "reported once");
+    leases.onRenewed("a", at(10));
+    assertFalse(leases.isValid("a", at(22)));
   }
 
   @Test
   void anUnansweredRenewalDoesNotProlong() {
-    leases.granted("a", at(0));
-    assertEquals(List.of("a"), leases.due(at(10)));
-    assertTrue(leases.valid("a", at(29)));
-    assertFalse(leases.valid("a", at(30)));
-    assertEquals(List.of("a"), leases.lost(at(30)));
+    leases.startLease("a", at(0));
+    assertEquals(List.of("a"), leases.beginDueRenewals(at(10)));
+    assertTrue(leases.isValid("a", at(29)));
+    assertFalse(leases.isValid("a", at(30)));
+    assertEquals(List.of("a"), leases.removeLost(at(30)));
   }
 
   @Test
   void anExpiredLeaseIsLostAndNotRenewed() {
-    leases.granted("a", at(0));
-    assertEquals(List.of(), leases.due(at(31)));
-    assertEquals(List.of("a"), leases.lost(at(31)));
+    leases.startLease("a", at(0));
+    assertEquals(List.of(), leases.beginDueRenewals(at(31)));
+    assertEquals(List.of("a"), leases.removeLost(at(31)));
   }
 
   @Test
   void aNewHandleStartsAnew() {
-    leases.granted("a", at(0));
-    leases.failed("a");
-    leases.granted("a", at(5));
-    assertTrue(leases.valid("a", at(34)));
-    assertEquals(List.of("a"), leases.due(at(15)));
+    leases.startLease("a", at(0));
+    leases.onRenewalFailed("a");
+    leases.startLease("a", at(5));
+    assertTrue(leases.isValid("a", at(34)));
+    assertEquals(List.of("a"), leases.beginDueRenewals(at(15)));
   }
 
   @Test
   void aSettledMessageIsForgotten() {
-    leases.granted("a", at(0));
-    leases.granted("b", at(1));
-    leases.ended("a");
-    assertEquals(List.of("b"), leases.due(at(12)));
-    assertEquals(List.of("b"), leases.lost(at(40)));
+    leases.startLease("a", at(0));
+    leases.startLease("b", at(1));
+    leases.endLease("a");
+    assertEquals(List.of("b"), leases.beginDueRenewals(at(12)));
+    assertEquals(List.of("b"), leases.removeLost(at(40)));
   }
 
   @Test
   void reportsWhenSomethingIsDue() {
-    assertEquals(Long.MAX_VALUE, leases.untilDue(at(0)));
-    leases.granted("a", at(0));
-    assertEquals(at(10), leases.untilDue(at(0)));
-    assertEquals(0, leases.untilDue(at(12)));
+    assertEquals(Long.MAX_VALUE, leases.nanosUntilNextRenewal(at(0)));
+    leases.startLease("a", at(0));
+    assertEquals(at(10), leases.nanosUntilNextRenewal(at(0)));
+    assertEquals(0, leases.nanosUntilNextRenewal(at(12)));
   }
 }

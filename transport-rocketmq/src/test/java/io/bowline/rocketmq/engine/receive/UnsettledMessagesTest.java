@@ -37,7 +37,7 @@ final class UnsettledMessagesTest {
 
   private Held at(int offset) {
     return Objects.requireNonNull(
-        heldMessages.at(new MessagePosition("broker-a/3", offset, ids.get(offset).toString())));
+        heldMessages.findAt(new MessagePosition("broker-a/3", offset, ids.get(offset).toString())));
   }
 
   /** All arrive together and are handed out. */
@@ -45,7 +45,7 @@ final class UnsettledMessagesTest {
     for (int i = 0; i < many; i++) {
       assertEquals(Arrival.NEW, arrive(i, 1));
     }
-    assertEquals(many, heldMessages.next(many, lane -> 99, 0).size());
+    assertEquals(many, heldMessages.handOut(many, lane -> 99, 0).size());
   }
 
   private Arrival arrive(MessageView view) {
@@ -53,24 +53,25 @@ final class UnsettledMessagesTest {
   }
 
   private Arrival arrive(MessageView view, int lane) {
-    MessagePosition.Popped popped = MessagePosition.of(view);
+    MessagePosition.Popped popped = MessagePosition.fromReceiptHandle(view);
     RocketDelivery read =
         new RocketDelivery(
-            "topic", lane, null, Map.of(), new byte[0], Map.of(), popped.place(), 1, 10, null);
-    return heldMessages.arrived(popped, view, read, 0);
+            "topic", lane, null, Map.of(), new byte[0], Map.of(), popped.position(), 1, 10, null);
+    return heldMessages.addReceived(popped, view, read, 0);
   }
 
   private static List<Long> offsets(List<Held> some) {
     List<Long> offsets = new ArrayList<>();
-    some.forEach(each -> offsets.add(each.place.offset()));
+    some.forEach(each -> offsets.add(each.position.offset()));
     return offsets;
   }
 
   @Test
   void theHandleNamesThePosition() {
-    MessagePosition.Popped popped = MessagePosition.of(Views.popped(ids.get(0), 17, 99));
-    assertEquals("broker-a/3", popped.place().queue());
-    assertEquals(17, popped.place().offset());
+    MessagePosition.Popped popped =
+        MessagePosition.fromReceiptHandle(Views.popped(ids.get(0), 17, 99));
+    assertEquals("broker-a/3", popped.position().queue());
+    assertEquals(17, popped.position().offset());
     assertEquals("99", popped.popTime());
     assertTrue(popped.ordered());
   }
@@ -79,12 +80,12 @@ final class UnsettledMessagesTest {
   void aLaterOneWaitsForTheEarlierOnesOfItsQueue() {
     handOut(3);
     heldMessages.accept(at(2));
-    assertEquals(List.of(), offsets(heldMessages.acknowledgeable(at(2))));
+    assertEquals(List.of(), offsets(heldMessages.readyToAcknowledge(at(2))));
     heldMessages.accept(at(0));
-    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
-    heldMessages.end(at(0));
+    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
+    heldMessages.remove(at(0));
     heldMessages.accept(at(1));
-    assertEquals(List.of(1L, 2L), offsets(heldMessages.acknowledgeable(at(1))));
+    assertEquals(List.of(1L, 2L), offsets(heldMessages.readyToAcknowledge(at(1))));
   }
 
   @Test
@@ -93,31 +94,32 @@ final class UnsettledMessagesTest {
     RocketDelivery first = at(0).delivery;
     assertEquals(Arrival.KNOWN, arrive(0, 2));
     assertEquals(Arrival.KNOWN, arrive(1, 2));
-    assertEquals(List.of(), heldMessages.leftOut());
-    assertNotNull(heldMessages.out(first), "the same delivery settles it");
-    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0), "it is not delivered twice");
+    assertEquals(List.of(), heldMessages.dropSuperseded());
+    assertNotNull(heldMessages.findHandedOut(first), "the same delivery settles it");
+    assertEquals(List.of(), heldMessages.handOut(10, lane -> 99, 0), "it is not delivered twice");
     heldMessages.accept(at(0));
-    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
+    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
   }
 
   @Test
   void aRedeliveryOfAnAcceptedMessageIsSuppressed() {
     handOut(2);
     heldMessages.accept(at(1));
-    assertEquals(List.of(1L), offsets(heldMessages.lose(at(0))), "it would keep the queue closed");
+    assertEquals(
+        List.of(1L), offsets(heldMessages.onLeaseLost(at(0))), "it would keep the queue closed");
     assertEquals(Arrival.KNOWN, arrive(0, 2));
     assertEquals(Arrival.DONE, arrive(1, 2));
     assertEquals(State.ACCEPTED, at(1).state);
-    assertEquals(List.of(), offsets(heldMessages.acknowledgeable(at(1))), "0 is still at work");
+    assertEquals(List.of(), offsets(heldMessages.readyToAcknowledge(at(1))), "0 is still at work");
     heldMessages.accept(at(0));
-    assertEquals(List.of(0L, 1L), offsets(heldMessages.acknowledgeable(at(0))));
+    assertEquals(List.of(0L, 1L), offsets(heldMessages.readyToAcknowledge(at(0))));
   }
 
   @Test
   void anotherMessageAtTheSameOffsetIsNew() {
     handOut(1);
     heldMessages.accept(at(0));
-    heldMessages.end(at(0));
+    heldMessages.remove(at(0));
     MessageView other = Views.popped(Views.newId(), 0, 2);
     assertEquals(Arrival.NEW, arrive(other));
   }
@@ -126,22 +128,22 @@ final class UnsettledMessagesTest {
   void nothingBehindALostOneIsAcknowledged() {
     handOut(3);
     heldMessages.accept(at(0));
-    assertEquals(List.of(), offsets(heldMessages.lose(at(1))), "the core has it still");
-    assertEquals(List.of(0L), offsets(heldMessages.acknowledgeable(at(0))));
+    assertEquals(List.of(), offsets(heldMessages.onLeaseLost(at(1))), "the core has it still");
+    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
     heldMessages.accept(at(2));
-    assertTrue(heldMessages.behindLost(at(2)));
-    assertFalse(heldMessages.behindLost(at(0)));
-    heldMessages.end(at(1));
-    heldMessages.end(at(0));
+    assertTrue(heldMessages.isBehindLostMessage(at(2)));
+    assertFalse(heldMessages.isBehindLostMessage(at(0)));
+    heldMessages.remove(at(1));
+    heldMessages.remove(at(0));
     assertEquals(
-        List.of(), offsets(heldMessages.acknowledgeable(at(2))), "not even when it is gone");
+        List.of(), offsets(heldMessages.readyToAcknowledge(at(2))), "not even when it is gone");
   }
 
   @Test
   void aMessageMissingFromARedeliveryIsLost() {
     handOut(3);
     assertEquals(Arrival.KNOWN, arrive(0, 2));
-    assertEquals(List.of(), heldMessages.leftOut());
+    assertEquals(List.of(), heldMessages.dropSuperseded());
     assertEquals(State.OUT, at(0).state);
     assertEquals(State.LOST, at(1).state);
     assertEquals(State.LOST, at(2).state);
@@ -152,10 +154,10 @@ final class UnsettledMessagesTest {
   @Test
   void aLostMessageThatWasNeverPolledIsForgotten() {
     assertEquals(Arrival.NEW, arrive(0, 1));
-    assertEquals(List.of(0L), offsets(heldMessages.lose(at(0))));
-    assertEquals(List.of(), heldMessages.next(10, lane -> 99, 0));
+    assertEquals(List.of(0L), offsets(heldMessages.onLeaseLost(at(0))));
+    assertEquals(List.of(), heldMessages.handOut(10, lane -> 99, 0));
     assertEquals(Arrival.NEW, arrive(0, 2));
-    assertEquals(1, heldMessages.next(10, lane -> 99, 0).size());
+    assertEquals(1, heldMessages.handOut(10, lane -> 99, 0).size());
   }
 
   @Test
@@ -163,9 +165,9 @@ final class UnsettledMessagesTest {
     for (int i = 0; i < 3; i++) {
       arrive(i, 1);
     }
-    heldMessages.lose(at(1));
-    assertEquals(List.of(0L), offsets(heldMessages.next(10, lane -> 99, 0)));
-    assertEquals(0, heldMessages.waiting().bytes());
+    heldMessages.onLeaseLost(at(1));
+    assertEquals(List.of(0L), offsets(heldMessages.handOut(10, lane -> 99, 0)));
+    assertEquals(0, heldMessages.undelivered().bytes());
   }
 
   @Test
@@ -174,9 +176,10 @@ final class UnsettledMessagesTest {
       arrive(Views.popped(Views.newId(), i, 1), i / 3);
     }
     IntUnaryOperator room = lane -> lane; // 0, 1 and 2
-    assertEquals(List.of(3L), offsets(heldMessages.next(1, room, 0)));
-    assertEquals(List.of(6L, 4L, 7L), offsets(heldMessages.next(10, room, 0)));
-    assertEquals(List.of(0L, 1L, 2L), offsets(heldMessages.next(10, lane -> lane == 0 ? 9 : 0, 0)));
+    assertEquals(List.of(3L), offsets(heldMessages.handOut(1, room, 0)));
+    assertEquals(List.of(6L, 4L, 7L), offsets(heldMessages.handOut(10, room, 0)));
+    assertEquals(
+        List.of(0L, 1L, 2L), offsets(heldMessages.handOut(10, lane -> lane == 0 ? 9 : 0, 0)));
   }
 
   @Test
@@ -184,28 +187,29 @@ final class UnsettledMessagesTest {
     for (int i = 0; i < 300; i++) {
       arrive(Views.popped(Views.newId(), i, 1));
     }
-    UndeliveredMessages waiting = heldMessages.waiting();
+    UndeliveredMessages waiting = heldMessages.undelivered();
     long later = UndeliveredMessages.STALLED_AFTER.toNanos();
-    assertEquals(0, waiting.stalled(lane -> 0, later - 1));
-    assertEquals(0, waiting.stalled(lane -> 1, later));
-    assertEquals(300, waiting.stalled(lane -> 0, later));
+    assertEquals(0, waiting.countInStalledLanes(lane -> 0, later - 1));
+    assertEquals(0, waiting.countInStalledLanes(lane -> 1, later));
+    assertEquals(300, waiting.countInStalledLanes(lane -> 0, later));
     Intake intake =
-        Intake.of(32_000, Duration.ofSeconds(30), 4, new MemoryBudget().fixed(32 << 20));
-    assertEquals(0, intake.allowed(300, waiting, 0));
-    assertEquals(256, intake.allowed(300, waiting, 300));
-    assertEquals(1, intake.allowed(3_999, waiting, 300));
+        Intake.of(32_000, Duration.ofSeconds(30), 4, new MemoryBudget().fixedShare(32 << 20));
+    assertEquals(0, intake.remainingCapacity(300, waiting, 0));
+    assertEquals(256, intake.remainingCapacity(300, waiting, 300));
+    assertEquals(1, intake.remainingCapacity(3_999, waiting, 300));
   }
 
   @Test
   void theLimitOfBytesIsNamedAlsoAfterAReceiveHasExceededIt() {
     MessageView view = Views.popped(Views.newId(), 0, 1);
-    MessagePosition.Popped popped = MessagePosition.of(view);
+    MessagePosition.Popped popped = MessagePosition.fromReceiptHandle(view);
     RocketDelivery large =
         new RocketDelivery(
-            "topic", 0, null, Map.of(), new byte[0], Map.of(), popped.place(), 1, 5 << 20, null);
-    assertEquals(Arrival.NEW, heldMessages.arrived(popped, view, large, 0));
-    Intake intake = Intake.of(10, Duration.ofSeconds(30), 4, new MemoryBudget().fixed(2 << 20));
-    String limit = intake.limitReached(1, heldMessages.waiting()).orElseThrow();
+            "topic", 0, null, Map.of(), new byte[0], Map.of(), popped.position(), 1, 5 << 20, null);
+    assertEquals(Arrival.NEW, heldMessages.addReceived(popped, view, large, 0));
+    Intake intake =
+        Intake.of(10, Duration.ofSeconds(30), 4, new MemoryBudget().fixedShare(2 << 20));
+    String limit = intake.describeReachedLimit(1, heldMessages.undelivered()).orElseThrow();
     assertTrue(limit.contains("keeps 2 MiB"), limit);
   }
 
@@ -214,8 +218,8 @@ final class UnsettledMessagesTest {
     handOut(1);
     arrive(Views.popped(ids.get(0), 0, 6, 6));
     assertEquals(6, at(0).attempt);
-    heldMessages.lose(at(0));
-    heldMessages.end(at(0));
+    heldMessages.onLeaseLost(at(0));
+    heldMessages.remove(at(0));
     assertEquals(Arrival.NEW, arrive(Views.popped(ids.get(0), 0, 2, 2)));
     assertEquals(7, at(0).attempt);
   }
@@ -226,10 +230,12 @@ final class UnsettledMessagesTest {
     MessageView other = Views.of(message());
     arrive(plain);
     arrive(other);
-    assertEquals(2, heldMessages.next(10, lane -> 99, 0).size());
-    Held later = Objects.requireNonNull(heldMessages.at(MessagePosition.of(other).place()));
+    assertEquals(2, heldMessages.handOut(10, lane -> 99, 0).size());
+    Held later =
+        Objects.requireNonNull(
+            heldMessages.findAt(MessagePosition.fromReceiptHandle(other).position()));
     heldMessages.accept(later);
-    assertEquals(List.of(later), heldMessages.acknowledgeable(later));
+    assertEquals(List.of(later), heldMessages.readyToAcknowledge(later));
   }
 
   private static Message message() {

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 final class PlacementTest {
   private static final Duration WAIT = Duration.ofNanos(100);
   private static final List<String> GROUPS =
-      IntStream.range(0, 64).mapToObj(RocketMessages::groupOf).toList();
+      IntStream.range(0, 64).mapToObj(RocketMessages::messageGroupOf).toList();
 
   private static List<MessageQueue> queues(boolean local, MessageType type, String... masters) {
     List<MessageQueue> all = new ArrayList<>();
@@ -52,7 +52,7 @@ final class PlacementTest {
   }
 
   private static Placement after(Placement before, Route route, long now) {
-    return before.next(route, Optional.empty(), WAIT, now);
+    return before.afterLookup(route, Optional.empty(), WAIT, now);
   }
 
   private static List<String> sent(Placement placement) {
@@ -66,10 +66,10 @@ final class PlacementTest {
     List<MessageQueue> queues = queues(true, MessageType.FIFO, "b", "a");
     PublishingLoadBalancer client = new PublishingLoadBalancer(new TopicRouteData(queues));
     Placement complete = after(Placement.UNKNOWN, Route.of(queues), 0);
-    assertEquals("local;b:8;a:8", complete.home().toString());
+    assertEquals("local;b:8;a:8", complete.homeLayout().toString());
     Placement restarted =
         after(
-            Placement.UNKNOWN.recorded(QueueLayout.parse("local;b:8;a:8")),
+            Placement.UNKNOWN.withRecordedLayout(QueueLayout.parse("local;b:8;a:8")),
             Route.of(queues(true, MessageType.FIFO, "b")),
             0);
     for (String group : GROUPS) {
@@ -83,8 +83,9 @@ final class PlacementTest {
 
   @Test
   void lanesWaitAsSoonAsTheNameServerMissesAMaster() {
-    Placement warned = both.next(route("a", "b"), Optional.of(QueueLayout.parse("a:8")), WAIT, 0);
-    assertEquals(List.of("b"), warned.awaited());
+    Placement warned =
+        both.afterLookup(route("a", "b"), Optional.of(QueueLayout.parse("a:8")), WAIT, 0);
+    assertEquals(List.of("b"), warned.awaitedMasters());
     assertNotEquals(GROUPS, sent(warned));
     assertEquals(sent(after(both, route("a"), 0)), sent(warned));
   }
@@ -93,7 +94,7 @@ final class PlacementTest {
   void eachAbsenceHasTheWholeWait() {
     Placement back = after(after(both, route("a"), 0), route("a", "b"), 90);
     Placement away = after(after(back, route("a"), 95), route("a"), 194);
-    assertEquals(List.of("b"), away.awaited());
+    assertEquals(List.of("b"), away.awaitedMasters());
     assertFalse(away.hasMovedFrom(both));
     assertTrue(after(away, route("a"), 195).hasMovedFrom(away));
   }

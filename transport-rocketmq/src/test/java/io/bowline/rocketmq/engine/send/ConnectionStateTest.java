@@ -46,23 +46,24 @@ final class ConnectionStateTest {
 
   @Test
   void aLossIsReportedOnceAndItsEndToo() {
-    connection.ended(null);
-    connection.ended(Status.UNAVAILABLE.withCause(new IOException("reset")).asRuntimeException());
-    connection.ended(Status.DEADLINE_EXCEEDED.asRuntimeException());
-    connection.ended(new InternalErrorException(50001, "r", "an answer all the same"));
-    connection.ended(null);
+    connection.onSendEnded(null);
+    connection.onSendEnded(
+        Status.UNAVAILABLE.withCause(new IOException("reset")).asRuntimeException());
+    connection.onSendEnded(Status.DEADLINE_EXCEEDED.asRuntimeException());
+    connection.onSendEnded(new InternalErrorException(50001, "r", "an answer all the same"));
+    connection.onSendEnded(null);
     assertEquals(List.of("lost", "restored"), reported);
   }
 
   @Test
   void aFailureOfTheClientItselfIsNoLoss() {
-    connection.ended(new IllegalArgumentException("wrong type"));
+    connection.onSendEnded(new IllegalArgumentException("wrong type"));
     assertEquals(List.of(), reported);
   }
 
   @Test
   void tooBusyEndsByItself() throws InterruptedException {
-    connection.ended(new TooManyRequestsException(42900, "r", "flow limit"));
+    connection.onSendEnded(new TooManyRequestsException(42900, "r", "flow limit"));
     assertEquals(List.of("blocked"), reported);
     assertTrue(unblocked.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
     assertEquals(List.of("blocked", "unblocked"), reported);
@@ -70,10 +71,10 @@ final class ConnectionStateTest {
 
   @Test
   void closingEndsABlock() {
-    connection.ended(new TooManyRequestsException(42900, "r", "flow limit"));
+    connection.onSendEnded(new TooManyRequestsException(42900, "r", "flow limit"));
     connection.close();
-    connection.ended(new TooManyRequestsException(42900, "r", "flow limit"));
-    connection.ended(Status.UNAVAILABLE.asRuntimeException());
+    connection.onSendEnded(new TooManyRequestsException(42900, "r", "flow limit"));
+    connection.onSendEnded(Status.UNAVAILABLE.asRuntimeException());
     assertEquals(List.of("blocked", "unblocked"), reported);
   }
 }

@@ -256,7 +256,8 @@ final class RocketFaultsIT {
   void aHalfOpenConnectionIsNoticedAndReplaced() {
     way.freezePresent();
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
-    int atOnce = SendPacing.FIRST_BYTES / SendPacing.REQUEST_BYTES / 2; // none waits unsent
+    int atOnce =
+        SendPacing.MIN_LIMIT_BYTES / SendPacing.REQUEST_OVERHEAD_BYTES / 2; // none waits unsent
     for (int i = 0; i < atOnce; i++) {
       sends.put("frozen" + i, transport.send(message("frozen" + i)));
     }
@@ -270,8 +271,8 @@ final class RocketFaultsIT {
     BrokerAddress address = BrokerAddress.parse(server.proxied().orElseThrow().address());
     TransportConfig config = TransportConfig.of(address).connectTimeout(Patience.limit());
     RocketClient client = new RocketClient(RocketSettings.of(config));
-    String name = RocketNames.topic(topic);
-    Route route = client.route(name).join();
+    String name = RocketNames.toBrokerTopic(topic);
+    Route route = client.fetchRoute(name).join();
     ProxyConsumer member = new ProxyConsumer(client, name, "reader", TagFilter.ALL);
     way.freeze();
     long before = way.connections();
@@ -302,7 +303,7 @@ final class RocketFaultsIT {
     }
     Map<String, String> outcomes = outcomes(sends);
     assertTrue(!those(outcomes, Verdict.NOT_STORED.name()).isEmpty(), outcomes::toString);
-    assertEquals(Set.of(ConnectionState.BUSY), blockedBy);
+    assertEquals(Set.of(ConnectionState.THROTTLED_CAUSE), blockedBy);
     assertKept(outcomes);
   }
 }

@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 final class SendPacingTest {
   /** Two of these fill the first limit. */
-  private static final int BODY = SendPacing.FIRST_BYTES / 2 - SendPacing.REQUEST_BYTES;
+  private static final int BODY =
+      SendPacing.MIN_LIMIT_BYTES / 2 - SendPacing.REQUEST_OVERHEAD_BYTES;
 
   private final SendPacing<String> pacing = new SendPacing<>(Duration.ofSeconds(30), 0);
 
@@ -29,7 +30,7 @@ final class SendPacingTest {
     List<Ticket<String>> tickets = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       tickets.add(add(lane, seconds));
-      pacing.ready(tickets.get(i), at(seconds));
+      pacing.tryStart(tickets.get(i), at(seconds));
     }
     return tickets;
   }
@@ -41,10 +42,10 @@ final class SendPacingTest {
     sends.add(2, sends.remove(10)); // it started third
     for (int i = 0; i < sends.size(); i++) {
       long now = at(29 * (i + 1));
-      assertEquals(List.of(), pacing.overdue(now));
-      pacing.ended(sends.get(i), true, now);
+      assertEquals(List.of(), pacing.findOverdue(now));
+      pacing.endAndStartNext(sends.get(i), true, now);
     }
-    assertEquals(List.of(), pacing.all());
+    assertEquals(List.of(), pacing.openTickets());
   }
 
   @Test
@@ -52,42 +53,42 @@ final class SendPacingTest {
     List<Ticket<String>> dead = ready(3, 0, 0);
     Ticket<String> behindItsKey = add(0, 0);
     Ticket<String> healthy = add(1, 1);
-    assertTrue(pacing.ready(healthy, at(1)), "the limit is used up by another lane");
-    assertEquals(List.of(), pacing.ended(healthy, true, at(20)));
-    assertEquals(List.of(), pacing.overdue(at(29)));
+    assertTrue(pacing.tryStart(healthy, at(1)), "the limit is used up by another lane");
+    assertEquals(List.of(), pacing.endAndStartNext(healthy, true, at(20)));
+    assertEquals(List.of(), pacing.findOverdue(at(29)));
     assertEquals(
-        List.of(dead.get(2), behindItsKey, dead.get(0), dead.get(1)), pacing.overdue(at(30)));
+        List.of(dead.get(2), behindItsKey, dead.get(0), dead.get(1)), pacing.findOverdue(at(30)));
   }
 
   @Test
   void laterStartsInALaneWithoutAnswersDoNotKeepItsOtherSendsWaiting() {
     List<Ticket<String>> dead = ready(5, 0, 0);
     Ticket<String> healthy = ready(1, 1, 0).get(0);
-    assertEquals(List.of(dead.get(2)), pacing.ended(healthy, true, at(5)));
+    assertEquals(List.of(dead.get(2)), pacing.endAndStartNext(healthy, true, at(5)));
     assertEquals(
-        List.of(dead.get(3), dead.get(4), dead.get(0), dead.get(1)), pacing.overdue(at(30)));
+        List.of(dead.get(3), dead.get(4), dead.get(0), dead.get(1)), pacing.findOverdue(at(30)));
   }
 
   @Test
   void aFailureWithoutAnAnswerIsNoProgress() {
     List<Ticket<String>> sends = ready(2, 0, 0);
-    pacing.ended(sends.get(0), false, at(20));
-    assertEquals(List.of(sends.get(1)), pacing.overdue(at(30)));
+    pacing.endAndStartNext(sends.get(0), false, at(20));
+    assertEquals(List.of(sends.get(1)), pacing.findOverdue(at(30)));
   }
 
   @Test
   void quickAnswersRaiseTheLimitAndSlowOnesLowerIt() {
     List<Ticket<String>> sends = ready(10, 0, 0);
-    assertEquals(sends.subList(2, 4), pacing.ended(sends.get(0), true, at(1)));
-    assertEquals(sends.subList(4, 5), pacing.ended(sends.get(1), true, at(10)));
-    assertEquals(sends.subList(5, 6), pacing.ended(sends.get(2), true, at(20)));
-    assertEquals(List.of(), pacing.ended(sends.get(3), true, at(20)));
+    assertEquals(sends.subList(2, 4), pacing.endAndStartNext(sends.get(0), true, at(1)));
+    assertEquals(sends.subList(4, 5), pacing.endAndStartNext(sends.get(1), true, at(10)));
+    assertEquals(sends.subList(5, 6), pacing.endAndStartNext(sends.get(2), true, at(20)));
+    assertEquals(List.of(), pacing.endAndStartNext(sends.get(3), true, at(20)));
   }
 
   @Test
   void theLimitStartsAgainAfterAPause() {
-    ready(10, 0, 0).forEach(each -> pacing.ended(each, true, at(1)));
+    ready(10, 0, 0).forEach(each -> pacing.endAndStartNext(each, true, at(1)));
     ready(2, 0, 5);
-    assertFalse(pacing.ready(add(0, 5), at(5)));
+    assertFalse(pacing.tryStart(add(0, 5), at(5)));
   }
 }

@@ -28,17 +28,17 @@ public final class AbandonedMarks implements Purge.Task {
   /** How long a marking row is left to its own transaction before it counts as abandoned: 10 s. */
   private static final Duration MIN_AGE = Duration.ofSeconds(10);
 
-  private static final Duration SEARCHED_EVERY = Duration.ofSeconds(2);
+  private static final Duration SEARCH_INTERVAL = Duration.ofSeconds(2);
 
-  private static final String OLDEST =
+  private static final String SELECT_OLDEST_MARKS =
       "select id, message from bowline_outbox where outbox = ? and lane = ?"
           + " and appended_at < %s - ? order by outbox, lane, id";
 
   private final Transactions transactions;
   private final String outbox;
   private final @Nullable String source;
-  private final OncePerMinute warnings = new OncePerMinute();
-  private volatile boolean requested;
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private volatile boolean searchRequested;
 
   private record Mark(long id, Message message) {}
 
@@ -55,7 +55,7 @@ public final class AbandonedMarks implements Purge.Task {
 
   /** Runs the requested searches in the background, until the result is closed. */
   public Purge startSearches() {
-    return new Purge().add(OutboxTables.ROWS.name(), this).every(SEARCHED_EVERY);
+    return new Purge().addTask(OutboxTables.ROWS.name(), this).scheduleEvery(SEARCH_INTERVAL);
   }
 
   /**
@@ -63,18 +63,19 @@ public final class AbandonedMarks implements Purge.Task {
    * empty outbox costs no further query.
    */
   public void requestSearch() {
-    Transactions.Kind kind = transactions.kind();
-    requested = kind != null && !kind.dialect().hasLocalSettings();
+    Transactions.Kind kind = transactions.cachedDatabaseKind();
+    searchRequested = kind != null && !kind.dialect().hasLocalSettings();
   }
 
   @Override
-  public Purge.Step next() {
-    if (!requested) {
+  public Purge.Step runStep() {
+    if (!searchRequested) {
       return Purge.Step.DONE;
     }
-    requested = false; // after a failure, the next count requests a search again
-    requested = transactions.run("Recovering appends of outbox " + outbox, this::appendOldest);
-    return new Purge.Step(0, requested, Duration.ZERO);
+    searchRequested = false; // after a failure, the next count requests a search again
+    searchRequested =
+        transactions.run("Recovering appends of outbox " + outbox, this::appendOldest);
+    return new Purge.Step(0, searchRequested, Duration.ZERO);
   }
 
   /**
@@ -83,15 +84,15 @@ public final class AbandonedMarks implements Purge.Task {
    */
   private boolean appendOldest(Transaction transaction) throws SQLException {
     List<Mark> oldest =
-        transaction.limit(
-            OLDEST.formatted(transaction.dialect().millis()),
+        transaction.queryWithLimit(
+            SELECT_OLDEST_MARKS.formatted(transaction.dialect().nowMillisSql()),
             row -> new Mark(row.getLong(1), OutboxCodec.decode(row.getBytes(2))),
             outbox,
             OutboxTables.MARKS_LANE,
             MIN_AGE.toMillis(),
             1);
     for (Mark mark : oldest) {
-      if (transaction.update(AppendMarks.Rows.DELETE, mark.id) > 0) {
+      if (transaction.update(AppendMarks.Rows.DELETE_MARK, mark.id) > 0) {
         new OutboxAppend(transaction, outbox).append(List.of(mark.message), source);
         logRecovery(mark.message);
       }
@@ -100,13 +101,13 @@ public final class AbandonedMarks implements Purge.Task {
   }
 
   private void logRecovery(Message message) {
-    if (warnings.allows(outbox)) {
+    if (warningLimiter.allows(outbox)) {
       log.warn(
           "Message {} for topic {} in outbox {} is sent late: a procedure, DDL or a COMMIT"
               + " statement committed it, and its transaction has not completed. Changes that JPA"
               + " had not flushed by then may be missing. Leave the commit to the transaction"
               + " manager. Logged at most once a minute",
-          UserText.escaped(message.id().orElseThrow()),
+          UserText.escape(message.id().orElseThrow()),
           message.topic(),
           outbox);
     }

@@ -31,16 +31,16 @@ interface AppendMarks {
       throws SQLException;
 
   /** Removes the given marks from the transaction, and returns the ones that it still had. */
-  Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException;
+  Set<Long> removeExisting(Transaction transaction, List<Long> marks) throws SQLException;
 
-  /** Whether {@link #take} would return this mark. */
+  /** Whether {@link #removeExisting} would return this mark. */
   boolean exists(Transaction transaction, long mark) throws SQLException;
 
   /**
-   * An SQL condition that holds only if {@link #take} would return this mark; empty if SQL cannot
-   * express that.
+   * An SQL condition that holds only if {@link #removeExisting} would return this mark; empty if
+   * SQL cannot express that.
    */
-  default Optional<Condition> presence(long mark) {
+  default Optional<Condition> existsCondition(long mark) {
     return Optional.empty();
   }
 
@@ -53,68 +53,72 @@ interface AppendMarks {
    * CommitBlock}.
    */
   final class Settings implements AppendMarks {
-    private static final String COUNT =
+    private static final String COUNTER_EXPRESSION =
         "coalesce(nullif(current_setting('bowline.%s', true), ''), '0')::bigint";
-    private static final String BEGUN =
+    private static final String SELECT_TRANSACTION_START =
         "select extract(epoch from transaction_timestamp())::text, ";
-    private static final String ADD =
-        BEGUN + "set_config('bowline.marked', (%s + 1)::text, true)".formatted(count("marked"));
-    private static final String TAKE =
-        BEGUN
+    private static final String ADD_MARK =
+        SELECT_TRANSACTION_START
+            + "set_config('bowline.marked', (%s + 1)::text, true)"
+                .formatted(counterExpression("marked"));
+    private static final String REMOVE_MARKS =
+        SELECT_TRANSACTION_START
             + "%s, set_config('bowline.taken', %s::text, true)"
-                .formatted(count("taken"), count("marked"));
+                .formatted(counterExpression("taken"), counterExpression("marked"));
 
     private static final String HAS_MARK =
         "extract(epoch from transaction_timestamp())::text = ? and ? between %s + 1 and %s"
-            .formatted(count("taken"), count("marked"));
+            .formatted(counterExpression("taken"), counterExpression("marked"));
 
     /**
      * The first mark comes with this lock, which blocks no other transaction. A rollback removes
      * both, but {@code RESET ALL} only the count.
      */
-    private static final String LOCK = "pg_advisory_xact_lock_shared(1651472236, 1)";
+    private static final String TAKE_ADVISORY_LOCK = "pg_advisory_xact_lock_shared(1651472236, 1)";
 
     private static final String HAS_LOCK =
         "select count(*) from pg_catalog.pg_locks where pid = pg_backend_pid()"
             + " and locktype = 'advisory' and classid = 1651472236 and objid = 1 and objsubid = 2";
 
     private static final String BLOCK_COMMIT =
-        CommitBlock.declaration(
+        CommitBlock.declareCursorSql(
             "bowline_appends",
             "A transaction was committed on its connection after an append to the outbox."
                 + " Nothing is stored. Leave the commit to the transaction manager, "
-                + DeferredAppends.OR_IMMEDIATE);
+                + DeferredAppends.IMMEDIATE_APPENDS_ADVICE);
 
     /** A rollback to a savepoint may have removed the cursor, and closing it would then fail. */
     private static final String ALLOW_COMMIT =
         "do $$ begin execute 'close bowline_appends';"
             + " exception when invalid_cursor_name then null; end $$";
 
-    private @Nullable String begun;
+    private @Nullable String transactionStart;
 
-    private static String count(String name) {
-      return COUNT.formatted(name);
+    private static String counterExpression(String name) {
+      return COUNTER_EXPRESSION.formatted(name);
     }
 
     @Override
     public List<Long> add(Transaction transaction, String outbox, List<Message> messages)
         throws SQLException {
-      boolean first = begun == null;
+      boolean first = transactionStart == null;
       if (first) {
         transaction.sendWithNext(BLOCK_COMMIT);
       }
-      long mark = query(transaction, first ? ADD + ", " + LOCK : ADD, 1).get(0);
+      long mark =
+          queryCounters(transaction, first ? ADD_MARK + ", " + TAKE_ADVISORY_LOCK : ADD_MARK, 1)
+              .get(0);
       if (mark == 1 && !first) {
         requireRolledBack(transaction);
         transaction.sendWithNext(BLOCK_COMMIT);
-        transaction.forEach("select " + LOCK, row -> {});
+        transaction.forEachRow("select " + TAKE_ADVISORY_LOCK, row -> {});
       }
       return Collections.nCopies(messages.size(), mark);
     }
 
     @Override
-    public Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException {
-      List<Long> range = query(transaction, TAKE, 2);
+    public Set<Long> removeExisting(Transaction transaction, List<Long> marks) throws SQLException {
+      List<Long> range = queryCounters(transaction, REMOVE_MARKS, 2);
       if (range.get(1) == 0) {
         requireRolledBack(transaction);
       }
@@ -124,12 +128,15 @@ interface AppendMarks {
 
     @Override
     public boolean exists(Transaction transaction, long mark) throws SQLException {
-      return transaction.number("select 1 where " + HAS_MARK, String.valueOf(begun), mark) > 0;
+      return transaction.queryLong(
+              "select 1 where " + HAS_MARK, String.valueOf(transactionStart), mark)
+          > 0;
     }
 
     @Override
-    public Optional<Condition> presence(long mark) {
-      return Optional.ofNullable(begun).map(since -> new Condition(HAS_MARK, List.of(since, mark)));
+    public Optional<Condition> existsCondition(long mark) {
+      return Optional.ofNullable(transactionStart)
+          .map(since -> new Condition(HAS_MARK, List.of(since, mark)));
     }
 
     @Override
@@ -139,7 +146,7 @@ interface AppendMarks {
 
     /** Checks that it was a rollback that has removed all marks. */
     private static void requireRolledBack(Transaction transaction) throws SQLException {
-      if (transaction.number(HAS_LOCK) > 0) {
+      if (transaction.queryLong(HAS_LOCK) > 0) {
         throw new SQLTransactionRollbackException(
             "The transaction has run RESET ALL after an append, which removed Bowline's record of"
                 + " its messages. Reset only your own settings, by their names",
@@ -151,19 +158,20 @@ interface AppendMarks {
      * Reads the mark counters, and fails if the transaction has ended meanwhile: a commit resets
      * the counters too, which must not be taken for a rollback.
      */
-    private List<Long> query(Transaction transaction, String sql, int counts) throws SQLException {
+    private List<Long> queryCounters(Transaction transaction, String sql, int counts)
+        throws SQLException {
       List<Long> found = new ArrayList<>();
-      transaction.forEach(
+      transaction.forEachRow(
           sql,
           row -> {
-            if (begun != null && !begun.equals(row.getString(1))) {
+            if (transactionStart != null && !transactionStart.equals(row.getString(1))) {
               throw new SQLTransactionRollbackException(
                   "The transaction was committed or rolled back on its connection after an append,"
                       + " so the appended messages are not sent. Leave the end of the transaction"
                       + " to its manager",
                   "40000");
             }
-            begun = row.getString(1);
+            transactionStart = row.getString(1);
             for (int column = 2; column < 2 + counts; column++) {
               found.add(Long.parseLong(row.getString(column)));
             }
@@ -177,10 +185,10 @@ interface AppendMarks {
    * that row. A commit by other code stores the row: see {@link AbandonedMarks}.
    */
   final class Rows implements AppendMarks {
-    static final String DELETE = "delete from bowline_outbox where id = ?";
+    static final String DELETE_MARK = "delete from bowline_outbox where id = ?";
 
     /** The most deletes in one batch, which has the time limit of one statement. */
-    private static final int MAX_BATCH = 500;
+    private static final int MAX_DELETES_PER_BATCH = 500;
 
     @Override
     public List<Long> add(Transaction transaction, String outbox, List<Message> messages)
@@ -190,16 +198,17 @@ interface AppendMarks {
 
     @Override
     public boolean exists(Transaction transaction, long mark) throws SQLException {
-      return !find(transaction, List.of(mark)).isEmpty();
+      return !findExisting(transaction, List.of(mark)).isEmpty();
     }
 
     /**
      * Returns the marks whose rows exist. The query selects a second column, since MariaDB may scan
      * an index that covers the query.
      */
-    private static List<Long> find(Transaction transaction, List<Long> marks) throws SQLException {
-      String table = transaction.dialect().byPrimaryKey("bowline_outbox");
-      return IdList.list(
+    private static List<Long> findExisting(Transaction transaction, List<Long> marks)
+        throws SQLException {
+      String table = transaction.dialect().withPrimaryKeyHint("bowline_outbox");
+      return IdList.queryInParts(
           transaction,
           "select id, lane from " + table + " where id in (%s)",
           row -> row.getLong(1),
@@ -211,11 +220,12 @@ interface AppendMarks {
      * against other appends.
      */
     @Override
-    public Set<Long> take(Transaction transaction, List<Long> marks) throws SQLException {
-      List<Long> found = find(transaction, marks);
+    public Set<Long> removeExisting(Transaction transaction, List<Long> marks) throws SQLException {
+      List<Long> found = findExisting(transaction, marks);
       Set<Long> taken = new HashSet<>();
-      for (List<Long> some : IdList.parts(found, MAX_BATCH)) {
-        int[] deleted = transaction.batch(transaction.onLatestRows(DELETE), some, List::of);
+      for (List<Long> some : IdList.partition(found, MAX_DELETES_PER_BATCH)) {
+        int[] deleted =
+            transaction.executeBatch(transaction.withoutSnapshotCheck(DELETE_MARK), some, List::of);
         // The snapshot may still show a committed mark that a relay has taken.
         IntStream.range(0, some.size())
             .filter(at -> deleted[at] != 0)

@@ -14,15 +14,16 @@ import java.sql.SQLException;
  */
 public final class CommitBlock {
   /** Why MariaDB and MySQL are refused, as the rest of an error after "but". */
-  public static final String IMPOSSIBLE =
+  public static final String UNSUPPORTED_REASON =
       "on MariaDB and MySQL a commit in a procedure or by DDL cannot be prevented, and would lose"
           + " the other messages of the transaction. Take a List instead";
 
-  private static final String REASON =
+  private static final String BLOCKED_COMMIT_MESSAGE =
       "A listener with messages-per-transaction ended the transaction that other messages share."
           + " Leave that to the transaction manager, or remove the property";
 
-  private static final String DECLARE = declaration("bowline_shared", REASON);
+  private static final String DECLARE_CURSOR =
+      declareCursorSql("bowline_shared", BLOCKED_COMMIT_MESSAGE);
 
   private final Connection connection;
   private final Dialect dialect;
@@ -36,7 +37,7 @@ public final class CommitBlock {
    * The statement that declares a blocking cursor. The server does not evaluate {@code concat} in
    * advance, and its error at the commit quotes the reason.
    */
-  static String declaration(String cursor, String reason) {
+  static String declareCursorSql(String cursor, String reason) {
     return "declare %s no scroll cursor with hold for select concat('%s')::int"
         .formatted(cursor, reason);
   }
@@ -50,9 +51,10 @@ public final class CommitBlock {
   public static CommitBlock begin(Connection connection) throws SQLException {
     Dialect dialect = Dialects.of(connection.getMetaData());
     if (!dialect.hasLocalSettings()) {
-      throw new IllegalStateException("A listener has messages-per-transaction, but " + IMPOSSIBLE);
+      throw new IllegalStateException(
+          "A listener has messages-per-transaction, but " + UNSUPPORTED_REASON);
     }
-    Dialect.execute(connection, DECLARE);
+    Dialect.execute(connection, DECLARE_CURSOR);
     return new CommitBlock(connection, dialect);
   }
 
@@ -60,7 +62,7 @@ public final class CommitBlock {
    * Fails if the transaction has ended, since the next one has no block. Without the inbox's flag,
    * this takes a round trip to find the cursor.
    */
-  public void verify() throws SQLException {
+  public void verifyStillBlocking() throws SQLException {
     if (dialect.isFlagRaised(connection)) {
       return;
     }
@@ -69,7 +71,8 @@ public final class CommitBlock {
       Dialect.execute(connection, "move 0 in bowline_shared");
     } catch (SQLException missing) {
       throw new SQLException(
-          REASON + ". It may also have caught the exception of a statement", missing);
+          BLOCKED_COMMIT_MESSAGE + ". It may also have caught the exception of a statement",
+          missing);
     }
   }
 

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 public final class DeferrableOutbox {
   final String name;
   final @Nullable String source;
-  private final Statements statements;
-  private volatile @Nullable Boolean mayDelete;
+  private final Statements statementRunner;
+  private volatile @Nullable Boolean hasDeletePermission;
 
   /** Runs the statements that append these messages, with the outbox's time limit and errors. */
   public interface Statements {
@@ -31,23 +31,23 @@ public final class DeferrableOutbox {
    *
    * @param source the source of the outbox's key sequences; null without them
    */
-  public DeferrableOutbox(String name, @Nullable String source, Statements statements) {
+  public DeferrableOutbox(String name, @Nullable String source, Statements statementRunner) {
     this.name = name;
     this.source = source;
-    this.statements = statements;
+    this.statementRunner = statementRunner;
   }
 
   /** Appends messages that have ids, in the transaction of this connection. */
   public void append(Connection connection, Transaction transaction, List<Message> messages)
       throws SQLException {
     boolean locks = source != null && messages.stream().anyMatch(one -> one.key().isPresent());
-    if (!locks || !DeferredAppends.offer(connection, transaction, this, messages)) {
-      insert(transaction, messages);
+    if (!locks || !DeferredAppends.tryDefer(connection, transaction, this, messages)) {
+      insertMessages(transaction, messages);
     }
   }
 
   void appendNow(Connection connection, List<Message> messages) throws SQLException {
-    statements.run(connection, messages, transaction -> insert(transaction, messages));
+    statementRunner.run(connection, messages, transaction -> insertMessages(transaction, messages));
   }
 
   /** Appends the last message before a commit; see {@link OutboxAppend#appendIf}. */
@@ -55,7 +55,7 @@ public final class DeferrableOutbox {
       Connection connection, AppendMarks marks, Condition condition, Message message)
       throws SQLException {
     String numbered = Objects.requireNonNull(source, "only numbered messages are deferred");
-    return statements.run(
+    return statementRunner.run(
         connection,
         List.of(message),
         transaction -> {
@@ -64,7 +64,8 @@ public final class DeferrableOutbox {
         });
   }
 
-  private boolean insert(Transaction transaction, List<Message> messages) throws SQLException {
+  private boolean insertMessages(Transaction transaction, List<Message> messages)
+      throws SQLException {
     new OutboxAppend(transaction, name).append(messages, source);
     return true;
   }
@@ -73,16 +74,16 @@ public final class DeferrableOutbox {
    * Whether the account may delete rows of the outbox. An account that only appends need not have
    * that right.
    */
-  boolean mayDeleteRows(Transaction transaction) {
-    Boolean known = mayDelete;
+  boolean canDeleteRows(Transaction transaction) {
+    Boolean known = hasDeletePermission;
     if (known == null) {
       try {
-        transaction.update(AppendMarks.Rows.DELETE + " and id < 0", 0L);
+        transaction.update(AppendMarks.Rows.DELETE_MARK + " and id < 0", 0L);
         known = true;
       } catch (SQLException failure) {
-        known = !SqlFailure.isDenied(failure);
+        known = !SqlFailure.isAccessDenied(failure);
       }
-      mayDelete = known;
+      hasDeletePermission = known;
     }
     return known;
   }

@@ -26,13 +26,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeferredAppends {
   /** The final advice in the error message about a commit by other code. */
-  public static final String OR_IMMEDIATE = "or set bowline.outbox.immediate-appends=true";
+  public static final String IMMEDIATE_APPENDS_ADVICE =
+      "or set bowline.outbox.immediate-appends=true";
 
   /** The most memory of a transaction's messages: 32 MiB. Further appends lock at once. */
-  private static final long MAX_BYTES = 32L << 20;
+  private static final long MAX_DEFERRED_BYTES = 32L << 20;
 
   /** The memory of a message without its body and headers. */
-  private static final int BYTES_PER_MESSAGE = 512;
+  private static final int MESSAGE_OVERHEAD_BYTES = 512;
 
   /**
    * The deferred appends of the thread's innermost transaction. The outer transactions are
@@ -48,19 +49,19 @@ public final class DeferredAppends {
    */
   private final List<Entry> entries = new ArrayList<>();
 
-  private final Set<String> keys = new HashSet<>();
+  private final Set<String> deferredKeys = new HashSet<>();
 
   /**
    * The first mark that was taken before the commit, after which nothing more is deferred. A
    * rollback that restores any mark restores this one.
    */
-  private @Nullable Long firstWritten;
+  private @Nullable Long firstWrittenMark;
 
-  private @Nullable DeferredAppends outer;
+  private @Nullable DeferredAppends outerAppends;
   private boolean suspended;
   private @Nullable Marking marking;
-  private long bytes;
-  private @Nullable Exception failure;
+  private long deferredBytes;
+  private @Nullable Exception writeFailure;
 
   private record Entry(long mark, DeferrableOutbox outbox, Message message) {}
 
@@ -71,17 +72,17 @@ public final class DeferredAppends {
     this.connection = connection;
   }
 
-  /** Defers this thread's appends on the connection, until {@link #unbind}. */
-  public void bind() {
-    outer = CURRENT.get();
+  /** Defers this thread's appends on the connection, until {@link #unbindFromThread}. */
+  public void bindToThread() {
+    outerAppends = CURRENT.get();
     CURRENT.set(this);
   }
 
-  public void unbind() {
-    if (outer == null) {
+  public void unbindFromThread() {
+    if (outerAppends == null) {
       CURRENT.remove();
     } else {
-      CURRENT.set(outer);
+      CURRENT.set(outerAppends);
     }
   }
 
@@ -98,10 +99,10 @@ public final class DeferredAppends {
    * Finds the thread's deferred appends for a connection. Outer transactions are searched too,
    * since their connection stays in use if the inner transaction has another manager.
    */
-  private static @Nullable DeferredAppends of(Connection connection) {
+  private static @Nullable DeferredAppends findForConnection(Connection connection) {
     DeferredAppends found = CURRENT.get();
     while (found != null && !connection.equals(found.connection)) {
-      found = found.outer;
+      found = found.outerAppends;
     }
     return found;
   }
@@ -111,7 +112,7 @@ public final class DeferredAppends {
    * row. Reads no other mark, for whose transaction it would wait at SERIALIZABLE.
    */
   public static boolean isMarked(Transaction transaction, String id) throws SQLException {
-    for (DeferredAppends one = CURRENT.get(); one != null; one = one.outer) {
+    for (DeferredAppends one = CURRENT.get(); one != null; one = one.outerAppends) {
       for (Entry entry : one.entries) {
         if (one.marking != null
             && one.marking.marks instanceof AppendMarks.Rows rows
@@ -128,14 +129,14 @@ public final class DeferredAppends {
    * Defers messages if the thread's transaction does so. Otherwise writes the deferred ones that
    * they must not overtake, and returns false.
    */
-  static boolean offer(
+  static boolean tryDefer(
       Connection connection,
       Transaction transaction,
       DeferrableOutbox outbox,
       List<Message> messages)
       throws SQLException {
-    DeferredAppends own = of(connection);
-    if (own != null && own.add(transaction, outbox, messages)) {
+    DeferredAppends own = findForConnection(connection);
+    if (own != null && own.tryAddEntries(transaction, outbox, messages)) {
       return true;
     }
     // An unknown connection may be a proxy of the current one.
@@ -143,20 +144,23 @@ public final class DeferredAppends {
     if (current == null || (own == null && current.suspended)) {
       return false;
     }
-    if (messages.stream().flatMap(one -> one.key().stream()).anyMatch(current.keys::contains)
+    if (messages.stream()
+            .flatMap(one -> one.key().stream())
+            .anyMatch(current.deferredKeys::contains)
         && current.entries.stream().anyMatch(entry -> entry.outbox.name.equals(outbox.name))) {
-      current.write(false);
+      current.writePending(false);
     }
     return false;
   }
 
-  private boolean add(Transaction transaction, DeferrableOutbox outbox, List<Message> messages)
+  private boolean tryAddEntries(
+      Transaction transaction, DeferrableOutbox outbox, List<Message> messages)
       throws SQLException {
     Dialect dialect = transaction.dialect();
-    long more = messages.stream().mapToLong(DeferredAppends::bytesOf).sum();
-    if (firstWritten != null
-        || bytes + more > MAX_BYTES
-        || !(dialect.hasLocalSettings() || outbox.mayDeleteRows(transaction))) {
+    long more = messages.stream().mapToLong(DeferredAppends::estimateBytes).sum();
+    if (firstWrittenMark != null
+        || deferredBytes + more > MAX_DEFERRED_BYTES
+        || !(dialect.hasLocalSettings() || outbox.canDeleteRows(transaction))) {
       return false;
     }
     if (marking == null) {
@@ -168,26 +172,26 @@ public final class DeferredAppends {
     List<Long> added = marking.marks.add(transaction, outbox.name, messages);
     while (!entries.isEmpty() && entries.get(entries.size() - 1).mark >= added.get(0)) {
       // The entry was rolled back.
-      bytes -= bytesOf(entries.remove(entries.size() - 1).message);
+      deferredBytes -= estimateBytes(entries.remove(entries.size() - 1).message);
     }
     for (int at = 0; at < messages.size(); at++) {
-      entries.add(new Entry(added.get(at), outbox, withOwnBody(messages.get(at))));
-      messages.get(at).key().ifPresent(keys::add);
+      entries.add(new Entry(added.get(at), outbox, withCopiedBody(messages.get(at))));
+      messages.get(at).key().ifPresent(deferredKeys::add);
     }
-    bytes += more;
+    deferredBytes += more;
     return true;
   }
 
-  private static long bytesOf(Message message) {
+  private static long estimateBytes(Message message) {
     long headers = message.headers().values().stream().mapToLong(String::length).sum();
-    return headers + message.body().length + BYTES_PER_MESSAGE;
+    return headers + message.body().length + MESSAGE_OVERHEAD_BYTES;
   }
 
   /**
    * Copies the body, since the caller may reuse its array after an append. An empty body is left as
    * it is, since it may be a tombstone.
    */
-  private static Message withOwnBody(Message message) {
+  private static Message withCopiedBody(Message message) {
     return message.body().length == 0 ? message : message.body(message.body().clone());
   }
 
@@ -196,49 +200,50 @@ public final class DeferredAppends {
   }
 
   /** Writes what remains, and allows the commit. Nothing may be deferred or written afterwards. */
-  public void writeLast() throws SQLException {
-    write(true);
+  public void writeBeforeCommit() throws SQLException {
+    writePending(true);
   }
 
   /** Numbers and inserts the messages that are neither rolled back nor written already. */
-  private void write(boolean last) throws SQLException {
-    if (failure != null) {
+  private void writePending(boolean beforeCommit) throws SQLException {
+    if (writeFailure != null) {
       throw new SQLTransactionRollbackException(
           "Appended messages could not be written, but the exception was caught. Let it propagate",
           "40000",
-          failure);
+          writeFailure);
     }
     if (marking == null) {
       return;
     }
     try {
-      if (!last
-          && firstWritten != null
-          && !marking.marks.exists(new Transaction(connection, marking.dialect), firstWritten)) {
+      if (!beforeCommit
+          && firstWrittenMark != null
+          && !marking.marks.exists(
+              new Transaction(connection, marking.dialect), firstWrittenMark)) {
         return;
       }
       Optional<Condition> marked =
-          last && entries.size() == 1
-              ? marking.marks.presence(entries.get(0).mark)
+          beforeCommit && entries.size() == 1
+              ? marking.marks.existsCondition(entries.get(0).mark)
               : Optional.empty();
       if (marked.isEmpty()) {
-        write(takeMarks(marking, last));
+        writeMarkedEntries(removeMarks(marking, beforeCommit));
       } else if (!writeOnlyMessageIf(marking.marks, marked.get())) {
         // Fails if anything but a rollback to a savepoint has removed the mark.
-        takeMarks(marking, false);
+        removeMarks(marking, false);
       }
     } catch (SQLException | RuntimeException thrown) {
-      failure = thrown;
+      writeFailure = thrown;
       throw thrown;
     }
   }
 
-  private Set<Long> takeMarks(Marking by, boolean last) throws SQLException {
+  private Set<Long> removeMarks(Marking by, boolean beforeCommit) throws SQLException {
     Transaction transaction = new Transaction(connection, by.dialect);
-    if (last) {
+    if (beforeCommit) {
       by.marks.allowCommit(transaction);
     }
-    return by.marks.take(transaction, entries.stream().map(Entry::mark).toList());
+    return by.marks.removeExisting(transaction, entries.stream().map(Entry::mark).toList());
   }
 
   /**
@@ -254,19 +259,19 @@ public final class DeferredAppends {
    * Writes the messages that have these marks, outbox by outbox, in the same order in all
    * transactions. Each append sorts its own keys.
    */
-  private void write(Set<Long> marks) throws SQLException {
+  private void writeMarkedEntries(Set<Long> marks) throws SQLException {
     Map<String, List<Entry>> byOutbox = new TreeMap<>();
     for (Entry entry : entries) {
       if (marks.contains(entry.mark)) {
-        firstWritten = Objects.requireNonNullElse(firstWritten, entry.mark);
+        firstWrittenMark = Objects.requireNonNullElse(firstWrittenMark, entry.mark);
         String counters = entry.outbox.source + " " + entry.outbox.name;
         byOutbox.computeIfAbsent(counters, any -> new ArrayList<>()).add(entry);
       }
     }
-    if (firstWritten == null) { // all entries were rolled back
+    if (firstWrittenMark == null) { // all entries were rolled back
       entries.clear();
-      keys.clear();
-      bytes = 0;
+      deferredKeys.clear();
+      deferredBytes = 0;
     }
     for (List<Entry> some : byOutbox.values()) {
       some.get(0).outbox.appendNow(connection, some.stream().map(Entry::message).toList());

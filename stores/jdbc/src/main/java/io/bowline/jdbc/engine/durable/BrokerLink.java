@@ -20,28 +20,28 @@ public final class BrokerLink implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BrokerLink.class);
 
   /** Messages are collected for up to 50 ms, since each deletion is a write to the file. */
-  private static final Duration COLLECTED_FOR = Duration.ofMillis(50);
+  private static final Duration MIN_RELAY_PAUSE = Duration.ofMillis(50);
 
   private final JdbcOutbox outbox;
   private final String source;
-  private final Supplier<Bowline> broker;
+  private final Supplier<Bowline> connector;
   private final LateStart<OutboxRelay> relay;
   private volatile @Nullable Bowline bowline;
 
-  public BrokerLink(JdbcOutbox outbox, String source, Supplier<Bowline> broker) {
+  public BrokerLink(JdbcOutbox outbox, String source, Supplier<Bowline> connector) {
     this.outbox = outbox;
     this.source = source;
-    this.broker = broker;
-    this.relay = LateStart.of("relay of durable producer " + source, this::start);
+    this.connector = connector;
+    this.relay = LateStart.of("relay of durable producer " + source, this::connectAndStartRelay);
   }
 
-  private OutboxRelay start() {
+  private OutboxRelay connectAndStartRelay() {
     Bowline connected = bowline;
     if (connected == null) {
-      connected = broker.get();
+      connected = connector.get();
       bowline = connected;
     }
-    return OutboxRelay.of(outbox, connected.producer(source)).leastPause(COLLECTED_FOR).start();
+    return OutboxRelay.of(outbox, connected.producer(source)).leastPause(MIN_RELAY_PAUSE).start();
   }
 
   public Optional<OutboxRelay> relay() {

@@ -23,27 +23,27 @@ public final class DurableWriter implements AutoCloseable {
   private final H2File file;
   private final Transactions transactions;
   private final JdbcOutbox outbox;
-  private final boolean forced;
-  private final LinkedBlockingQueue<Storing> waiting = new LinkedBlockingQueue<>();
-  private final CompletableFuture<Void> writing;
+  private final boolean syncsToDisk;
+  private final LinkedBlockingQueue<Storing> pendingWrites = new LinkedBlockingQueue<>();
+  private final CompletableFuture<Void> writerTask;
   private boolean closed;
 
   /**
    * The messages of one call, and their ids once they are written.
    *
-   * @param last whether the thread ends after it
+   * @param stopsWriter whether the thread ends after it
    */
   private record Storing(
-      List<Message> messages, CompletableFuture<List<String>> written, boolean last) {}
+      List<Message> messages, CompletableFuture<List<String>> writtenIds, boolean stopsWriter) {}
 
-  public DurableWriter(H2File file, JdbcOutbox outbox, boolean forced) {
+  public DurableWriter(H2File file, JdbcOutbox outbox, boolean syncsToDisk) {
     this.file = file;
     this.transactions = new Transactions(file);
     this.outbox = outbox;
-    this.forced = forced;
-    this.writing =
+    this.syncsToDisk = syncsToDisk;
+    this.writerTask =
         CompletableFuture.runAsync(
-            this::writeOn, task -> Threads.start("bowline-durable-writer", task));
+            this::runWriteLoop, task -> Threads.start("bowline-durable-writer", task));
   }
 
   /**
@@ -54,12 +54,12 @@ public final class DurableWriter implements AutoCloseable {
     Storing storing = new Storing(messages, new CompletableFuture<>(), false);
     synchronized (this) {
       if (closed) {
-        throw failed(messages, new SQLException("The producer is closed", "08003"), false);
+        throw storeFailure(messages, new SQLException("The producer is closed", "08003"), false);
       }
-      waiting.add(storing);
+      pendingWrites.add(storing);
     }
     try {
-      return storing.written.join(); // an interrupt does not end the wait
+      return storing.writtenIds.join(); // an interrupt does not end the wait
     } catch (CompletionException failure) {
       if (failure.getCause() instanceof RuntimeException why) {
         throw why;
@@ -68,48 +68,49 @@ public final class DurableWriter implements AutoCloseable {
     }
   }
 
-  private void writeOn() {
+  private void runWriteLoop() {
     List<Storing> together = new ArrayList<>();
-    while (together.stream().noneMatch(Storing::last)) {
+    while (together.stream().noneMatch(Storing::stopsWriter)) {
       together.clear();
       try {
-        together.add(waiting.take());
+        together.add(pendingWrites.take());
       } catch (InterruptedException never) {
         continue;
       }
-      waiting.drainTo(together);
-      write(together.stream().filter(one -> !one.last).toList());
+      pendingWrites.drainTo(together);
+      writeBatch(together.stream().filter(one -> !one.stopsWriter).toList());
     }
   }
 
-  private void write(List<Storing> together) {
+  private void writeBatch(List<Storing> batch) {
     List<Runnable> committed = new ArrayList<>();
-    for (Storing one : together) {
+    for (Storing one : batch) {
       try {
-        List<String> ids = committed(one.messages);
-        committed.add(() -> one.written.complete(ids));
+        List<String> ids = appendAndCommit(one.messages);
+        committed.add(() -> one.writtenIds.complete(ids));
       } catch (RuntimeException | Error failure) {
-        one.written.completeExceptionally(failure);
+        one.writtenIds.completeExceptionally(failure);
       }
     }
     if (committed.isEmpty()) {
       return;
     }
     try {
-      file.write(forced);
+      file.checkpoint(syncsToDisk);
       committed.forEach(Runnable::run);
     } catch (SQLException | RuntimeException | Error failure) {
-      together.forEach(
-          one -> one.written.completeExceptionally(failed(one.messages, failure, true)));
+      batch.forEach(
+          one -> one.writtenIds.completeExceptionally(storeFailure(one.messages, failure, true)));
     }
     outbox.wake();
   }
 
-  private List<String> committed(List<Message> messages) {
+  private List<String> appendAndCommit(List<Message> messages) {
     try {
-      return OutboxTransaction.run(transactions, connection -> outbox.append(connection, messages));
+      return OutboxTransaction.runWithRetries(
+          transactions, connection -> outbox.append(connection, messages));
     } catch (SQLException failure) {
-      throw failed(messages, failure, false);
+      throw storeFailure(messages, failure, false);
     } catch (RuntimeException failure) {
       throw failure;
     } catch (Exception other) {
@@ -117,7 +118,7 @@ public final class DurableWriter implements AutoCloseable {
     }
   }
 
-  private JdbcStoreException failed(List<Message> messages, Throwable why, boolean unknown) {
+  private JdbcStoreException storeFailure(List<Message> messages, Throwable why, boolean unknown) {
     return new JdbcStoreException(
         "Storing %d messages in %s.mv.db %s: is there room on the disk, and is the file intact? H2 says: %s"
             .formatted(
@@ -137,10 +138,10 @@ public final class DurableWriter implements AutoCloseable {
         return;
       }
       closed = true;
-      waiting.add(new Storing(List.of(), new CompletableFuture<>(), true));
+      pendingWrites.add(new Storing(List.of(), new CompletableFuture<>(), true));
     }
     try {
-      writing.join();
+      writerTask.join();
     } catch (CompletionException failure) {
       throw new IllegalStateException("Writing to " + file.path() + " ended", failure.getCause());
     }

@@ -27,12 +27,12 @@ public final class FileDamage {
   private static final Logger log = LoggerFactory.getLogger(DurableProducer.class);
 
   /** H2's error codes for a corrupt file, and for an exception that it did not expect. */
-  private static final int CORRUPT = 90_030;
+  private static final int CORRUPT_FILE_CODE = 90_030;
 
-  private static final int UNEXPECTED = 50_000;
+  private static final int UNEXPECTED_ERROR_CODE = 50_000;
 
   /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int DEEPEST = 16;
+  private static final int MAX_CAUSE_DEPTH = 16;
 
   private static final String COUNT_TABLES =
       "select count(*) from information_schema.tables where table_schema <> 'INFORMATION_SCHEMA'";
@@ -40,7 +40,7 @@ public final class FileDamage {
   /** The length of the footer text with which each commit ends in the file. */
   private static final int FOOTER_BYTES = 128;
 
-  private static final Pattern FOOTER =
+  private static final Pattern COMMIT_FOOTER =
       Pattern.compile("chunk:\\p{XDigit}+,.*version:(\\p{XDigit}{1,15}),fletcher:");
 
   private FileDamage() {}
@@ -48,12 +48,14 @@ public final class FileDamage {
   /**
    * The commits of a file, as H2 counts them.
    *
-   * @param written the last one, according to the file's header, or to its end if it was not closed
-   * @param whole the last one that H2 can find
-   * @param closed whether the file was closed in order
-   * @param tables how many tables have data in the last commit that H2 can find
+   * @param lastWritten the last one, according to the file's header, or to its end if it was not
+   *     closed
+   * @param lastReadable the last one that H2 can find
+   * @param closedCleanly whether the file was closed in order
+   * @param tableCount how many tables have data in the last commit that H2 can find
    */
-  private record Commits(long written, long whole, boolean closed, long tables) {}
+  private record Commits(
+      long lastWritten, long lastReadable, boolean closedCleanly, long tableCount) {}
 
   /** Opens the file without changing it. */
   interface ReadOnly {
@@ -66,7 +68,7 @@ public final class FileDamage {
    *
    * @throws SQLException if commits or tables of a file that was closed are missing
    */
-  static void check(Path file, ReadOnly readOnly) throws SQLException {
+  static void checkBeforeOpening(Path file, ReadOnly readOnly) throws SQLException {
     if (!Files.isRegularFile(file)) {
       return;
     }
@@ -78,10 +80,10 @@ public final class FileDamage {
     if (commits == null) {
       return;
     }
-    if (commits.whole < commits.written) {
+    if (commits.lastReadable < commits.lastWritten) {
       reportMissingCommits(file, commits);
-    } else if (commits.closed) { // after a kill, a table may be half created
-      requireTables(commits.tables, readOnly);
+    } else if (commits.closedCleanly) { // after a kill, a table may be half created
+      requireTables(commits.tableCount, readOnly);
     }
   }
 
@@ -98,16 +100,18 @@ public final class FileDamage {
     }
     if (readable < stored) {
       throw new SQLException(
-          "%d of its %d tables are unreadable".formatted(stored - readable, stored), null, CORRUPT);
+          "%d of its %d tables are unreadable".formatted(stored - readable, stored),
+          null,
+          CORRUPT_FILE_CODE);
     }
   }
 
   private static void reportMissingCommits(Path file, Commits commits) throws SQLException {
     String missing =
         "it had %d commits, of which the last %d are missing or unreadable"
-            .formatted(commits.written, commits.written - commits.whole);
-    if (commits.closed) {
-      throw new SQLException(missing, null, CORRUPT);
+            .formatted(commits.lastWritten, commits.lastWritten - commits.lastReadable);
+    if (commits.closedCleanly) {
+      throw new SQLException(missing, null, CORRUPT_FILE_CODE);
     }
     log.error(
         "The file {} is incomplete: {}. A power failure does that to writes that had not reached"
@@ -131,14 +135,14 @@ public final class FileDamage {
       builder.getMethod("readOnly").invoke(settings);
       Object store = builder.getMethod("open").invoke(settings);
       try {
-        Map<?, ?> header = (Map<?, ?>) call(store, "getStoreHeader");
+        Map<?, ?> header = (Map<?, ?>) invokeGetter(store, "getStoreHeader");
         long written = header.get("version") instanceof String hex ? Long.parseLong(hex, 16) : 0;
         boolean closed = header.containsKey("clean");
         if (!closed) {
           written = Math.max(written, readCommitAtEnd(file));
         }
-        long whole = (Long) call(store, "getCurrentVersion");
-        Set<?> maps = (Set<?>) call(store, "getMapNames");
+        long whole = (Long) invokeGetter(store, "getCurrentVersion");
+        Set<?> maps = (Set<?>) invokeGetter(store, "getMapNames");
         // The number 0 belongs to H2's own catalog.
         long tables =
             maps.stream().filter(name -> name.toString().matches("table\\.[1-9]\\d*")).count();
@@ -166,11 +170,12 @@ public final class FileDamage {
       content.seek(Math.max(0, content.length() - end.length));
       content.readFully(end);
     }
-    Matcher footer = FOOTER.matcher(new String(end, StandardCharsets.ISO_8859_1));
+    Matcher footer = COMMIT_FOOTER.matcher(new String(end, StandardCharsets.ISO_8859_1));
     return footer.lookingAt() ? Long.parseLong(footer.group(1), 16) : 0;
   }
 
-  private static Object call(Object store, String method) throws ReflectiveOperationException {
+  private static Object invokeGetter(Object store, String method)
+      throws ReflectiveOperationException {
     return store.getClass().getMethod(method).invoke(store);
   }
 
@@ -178,15 +183,19 @@ public final class FileDamage {
    * Whether opening a file failed because of its content, and not because of the disk. Errors of
    * syntax or data count too: H2 runs the definitions of the tables that it reads from the file.
    */
-  static boolean explains(Throwable failure) {
+  static boolean isCausedByDamage(Throwable failure) {
     boolean unreadable = false;
     Throwable cause = failure;
-    for (int depth = 0; cause != null && depth < DEEPEST; depth++, cause = cause.getCause()) {
+    for (int depth = 0;
+        cause != null && depth < MAX_CAUSE_DEPTH;
+        depth++, cause = cause.getCause()) {
       if (cause instanceof SQLException sql) {
-        if (sql.getErrorCode() == CORRUPT) {
+        if (sql.getErrorCode() == CORRUPT_FILE_CODE) {
           return true;
         }
-        unreadable |= sql.getErrorCode() == UNEXPECTED || Dialect.state(sql).matches("(22|42).*");
+        unreadable |=
+            sql.getErrorCode() == UNEXPECTED_ERROR_CODE
+                || Dialect.sqlStateOf(sql).matches("(22|42).*");
       } else if (cause instanceof IOException || cause instanceof OutOfMemoryError) {
         return cause instanceof EOFException;
       }
@@ -198,14 +207,14 @@ public final class FileDamage {
    * Returns a failure to open the file as an error about damage if damage caused it, and otherwise
    * unchanged.
    */
-  public static RuntimeException reported(Path path, RuntimeException failure) {
-    return explains(failure) ? refusal(path, failure) : failure;
+  public static RuntimeException translateOpenFailure(Path path, RuntimeException failure) {
+    return isCausedByDamage(failure) ? damagedFileError(path, failure) : failure;
   }
 
   /**
    * Creates the error for a damaged file, whose path is given without the ending {@code .mv.db}.
    */
-  static JdbcStoreException refusal(Path path, Exception failure) {
+  static JdbcStoreException damagedFileError(Path path, Exception failure) {
     return new JdbcStoreException(
         ("The file %s.mv.db is damaged, so messages may be lost: %s. Restore it from a copy, or"
              + " move it away to begin with an empty one. H2's tool org.h2.tools.Recover extracts"

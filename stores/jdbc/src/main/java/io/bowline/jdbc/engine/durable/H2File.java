@@ -37,35 +37,35 @@ import org.jspecify.annotations.Nullable;
  * it may keep half of one.
  */
 public final class H2File implements DataSource, AutoCloseable {
-  public static final String DRIVER = "org.h2.Driver";
+  public static final String DRIVER_CLASS_NAME = "org.h2.Driver";
 
-  private static final String TESTED = "com.h2database:h2 2.4.240";
+  private static final String TESTED_ARTIFACT = "com.h2database:h2 2.4.240";
 
   /**
    * Each commit appends all pages that it has changed, so they are small and compressed. A message
    * outside its row would cost further pages, also each time that it is read. A connection keeps
    * such copies until their timeout.
    */
-  private static final String TUNING =
+  private static final String TUNING_OPTIONS =
       ";PAGE_SIZE=1024;COMPRESS=TRUE;MAX_LENGTH_INPLACE_LOB=4096;QUERY_CACHE_SIZE=64"
           + ";LOB_TIMEOUT=1000";
 
   /** H2's error code for a file that another process has open. */
-  private static final int IN_USE = 90_020;
+  private static final int FILE_IN_USE_CODE = 90_020;
 
   /** The files that this process has open: H2 would share them between two databases. */
-  private static final Set<Path> OPEN = ConcurrentHashMap.newKeySet();
+  private static final Set<Path> OPEN_FILES = ConcurrentHashMap.newKeySet();
 
   private final Driver driver;
   private final Path path;
   private final String url;
   private final Object lock = new Object();
-  private final ReentrantLock turns = new ReentrantLock(true);
-  private Connection holder;
+  private final ReentrantLock connectionLock = new ReentrantLock(true);
+  private Connection keepOpenConnection;
   private boolean closed;
 
   /** The last connection, kept for its parsed statements; null while it is in use. */
-  private @Nullable Connection spare;
+  private @Nullable Connection idleConnection;
 
   /**
    * Opens the file, or creates it.
@@ -78,26 +78,26 @@ public final class H2File implements DataSource, AutoCloseable {
    */
   public H2File(Path path, String driverName) {
     this.path = path.toAbsolutePath().normalize();
-    this.driver = driver(driverName);
-    refuseForgetfulVersion();
+    this.driver = loadDriver(driverName);
+    refuseVersionThatLosesCommits();
     if (this.path.toString().contains(";")) {
       throw new IllegalArgumentException(
           "H2 takes no path with a semicolon, but it was " + this.path);
     }
     this.url = "jdbc:h2:async:" + this.path;
-    if (!OPEN.add(this.path)) {
+    if (!OPEN_FILES.add(this.path)) {
       throw new IllegalStateException(
           "The file " + this.path + ".mv.db is open in this process already: share that producer");
     }
     try {
-      this.holder = opened(this::checkAndOpen);
+      this.keepOpenConnection = openOrExplainFailure(this::checkAndOpen);
     } catch (RuntimeException failure) {
-      OPEN.remove(this.path);
+      OPEN_FILES.remove(this.path);
       throw failure;
     }
   }
 
-  private static Driver driver(String name) {
+  private static Driver loadDriver(String name) {
     try {
       Class<? extends Driver> found = Class.forName(name).asSubclass(Driver.class);
       return found.getDeclaredConstructor().newInstance();
@@ -106,27 +106,27 @@ public final class H2File implements DataSource, AutoCloseable {
           "A durable producer keeps its messages in a file of H2, whose driver "
               + name
               + " is not on the class path: add "
-              + TESTED,
+              + TESTED_ARTIFACT,
           absent);
     }
   }
 
   /** Once H2 2.5 reuses space in its file, it may not find its last commit after a kill. */
-  private void refuseForgetfulVersion() {
+  private void refuseVersionThatLosesCommits() {
     if (driver.getMajorVersion() == 2 && driver.getMinorVersion() == 5) {
       throw new IllegalStateException(
           "The file "
               + path
               + ".mv.db was not opened, because H2 2.5 can lose the last messages of a durable"
               + " producer if its process is killed. Use "
-              + TESTED
+              + TESTED_ARTIFACT
               + ", which reads the files of 2.5. If Spring Boot sets the version, change its"
               + " property h2.version");
     }
   }
 
   /** Opens or closes the file on a separate thread, because H2 fails in an interrupted one. */
-  private static <T> T uninterrupted(Callable<T> work) throws SQLException {
+  private static <T> T runUninterruptibly(Callable<T> work) throws SQLException {
     CompletableFuture<T> result = new CompletableFuture<>();
     Threads.start(
         "bowline-durable-file",
@@ -147,18 +147,18 @@ public final class H2File implements DataSource, AutoCloseable {
     }
   }
 
-  private Connection opened(Callable<Connection> opening) {
+  private Connection openOrExplainFailure(Callable<Connection> opening) {
     try {
-      return uninterrupted(opening);
+      return runUninterruptibly(opening);
     } catch (SQLException failure) {
-      if (FileDamage.explains(failure)) {
-        throw FileDamage.refusal(path, failure);
+      if (FileDamage.isCausedByDamage(failure)) {
+        throw FileDamage.damagedFileError(path, failure);
       }
       throw new JdbcStoreException(
           "The file "
               + path
               + ".mv.db cannot be opened: "
-              + (failure.getErrorCode() == IN_USE
+              + (failure.getErrorCode() == FILE_IN_USE_CODE
                   ? "another process has it open. Each instance of a service needs its own file"
                   : "see that its folder can be written and the disk has room; H2 says: "
                       + failure.getMessage()),
@@ -168,14 +168,15 @@ public final class H2File implements DataSource, AutoCloseable {
   }
 
   private Connection checkAndOpen() throws SQLException {
-    FileDamage.check(
+    FileDamage.checkBeforeOpening(
         Path.of(path + ".mv.db"),
-        () -> connected(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;ACCESS_MODE_DATA=r"));
+        () -> connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;ACCESS_MODE_DATA=r"));
     return open();
   }
 
   private Connection open() throws SQLException {
-    Connection connection = connected(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0" + TUNING);
+    Connection connection =
+        connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0" + TUNING_OPTIONS);
     try (Statement statement = connection.createStatement()) {
       statement.execute("set write_delay 0");
       statement.execute("set db_close_delay 0"); // a tool may have stored another in the file
@@ -186,11 +187,11 @@ public final class H2File implements DataSource, AutoCloseable {
     }
   }
 
-  private Connection connected(String to) throws SQLException {
+  private Connection connectTo(String jdbcUrl) throws SQLException {
     Properties user = new Properties();
     user.setProperty("user", "sa");
     user.setProperty("password", "");
-    Connection connection = driver.connect(to, user);
+    Connection connection = driver.connect(jdbcUrl, user);
     if (connection == null) {
       throw new SQLException("The driver does not know " + url);
     }
@@ -200,58 +201,62 @@ public final class H2File implements DataSource, AutoCloseable {
   /** Returns a connection once no other thread has one. The same thread closes it. */
   @Override
   public Connection getConnection() throws SQLException {
-    turns.lock();
+    connectionLock.lock();
     boolean given = false;
     try {
-      Connection connection = inTurn(take());
+      Connection connection = withReleaseOnClose(reuseOrConnect());
       given = true;
       return connection;
     } finally {
       if (!given) {
-        turns.unlock();
+        connectionLock.unlock();
       }
     }
   }
 
-  private Connection take() throws SQLException {
+  private Connection reuseOrConnect() throws SQLException {
     synchronized (lock) {
       if (closed) {
         throw new SQLException("The file " + path + ".mv.db was closed", "08003");
       }
-      if (holder.isClosed()) {
-        spare = null;
-        holder = opened(this::open); // H2 closes a file that it could not write
+      if (keepOpenConnection.isClosed()) {
+        idleConnection = null;
+        keepOpenConnection =
+            openOrExplainFailure(this::open); // H2 closes a file that it could not write
       }
-      Connection kept = spare;
-      spare = null;
+      Connection kept = idleConnection;
+      idleConnection = null;
       return kept == null || kept.isClosed()
-          ? connected(url + ";LOCK_TIMEOUT=" + LockWait.DEFAULT.toMillis())
+          ? connectTo(url + ";LOCK_TIMEOUT=" + LockWait.DEFAULT.toMillis())
           : kept;
     }
   }
 
-  private void giveBack(Connection connection) throws SQLException {
+  private void releaseConnection(Connection connection) throws SQLException {
     try {
       synchronized (lock) {
-        if (!closed && spare == null && !connection.isClosed() && connection.getAutoCommit()) {
-          spare = connection;
+        if (!closed
+            && idleConnection == null
+            && !connection.isClosed()
+            && connection.getAutoCommit()) {
+          idleConnection = connection;
         } else {
           connection.close();
         }
       }
     } finally {
-      turns.unlock();
+      connectionLock.unlock();
     }
   }
 
   /** Wraps a connection, so that closing it lets the next thread have one. */
-  private Connection inTurn(Connection connection) {
+  private Connection withReleaseOnClose(Connection connection) {
     AtomicBoolean open = new AtomicBoolean(true);
     InvocationHandler calls =
         (proxy, method, arguments) -> {
           if (method.getName().equals("close")) {
             if (open.getAndSet(false)) {
-              giveBack(connection);
+              releaseConnection(connection);
             }
             return null;
           }
@@ -274,7 +279,7 @@ public final class H2File implements DataSource, AutoCloseable {
    *
    * @param force whether to write to the disk itself, and not only to the operating system
    */
-  void write(boolean force) throws SQLException {
+  void checkpoint(boolean force) throws SQLException {
     try (Connection connection = getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(force ? "checkpoint sync" : "checkpoint");
@@ -289,16 +294,16 @@ public final class H2File implements DataSource, AutoCloseable {
   public void close() {
     synchronized (lock) {
       closed = true;
-      OPEN.remove(path);
+      OPEN_FILES.remove(path);
       try {
-        uninterrupted(
+        runUninterruptibly(
             () -> {
               try {
-                if (spare != null) {
-                  spare.close();
+                if (idleConnection != null) {
+                  idleConnection.close();
                 }
               } finally {
-                holder.close();
+                keepOpenConnection.close();
               }
               return true;
             });

@@ -32,30 +32,30 @@ final class Conflicts {
   static final int MAX_TRANSACTIONS = 10;
 
   /** A message that succeeds after so many lost transactions shows contention. */
-  private static final int LOSSES_OF_CONTENTION = 2;
+  private static final int MIN_LOSSES_FOR_CONTENTION = 2;
 
   /**
    * How long contention is assumed after a message has succeeded despite lost transactions: 5 s.
    */
-  static final Duration CONTENDED_FOR = Duration.ofSeconds(5);
+  static final Duration CONTENTION_DURATION = Duration.ofSeconds(5);
 
   /** How long after its first postponement the conflicts of a message count as failures: 1 min. */
-  static final Duration POSTPONED_FOR = Duration.ofMinutes(1);
+  static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(1);
 
   /** The longest pause before a transaction is retried: 128 ms. */
-  private static final long LONGEST_PAUSE_NANOS = 128_000_000;
+  private static final long MAX_PAUSE_NANOS = 128_000_000;
 
   /** The most messages that are remembered, more than a consumer holds. */
-  private static final int MOST_MESSAGES = 100_000;
+  private static final int MAX_TRACKED_MESSAGES = 100_000;
 
   /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int DEEPEST = 16;
+  private static final int MAX_CAUSE_DEPTH = 16;
 
   /**
    * The exceptions of frameworks for a version conflict or a lock that was not granted, mostly
    * without an SQLException as their cause. MyBatis and Jdbi always pass on the driver's exception.
    */
-  private static final Set<String> TYPES =
+  private static final Set<String> CONFLICT_CLASS_NAMES =
       Set.of(
           "jakarta.persistence.OptimisticLockException",
           "jakarta.persistence.PessimisticLockException",
@@ -72,18 +72,18 @@ final class Conflicts {
           LockWait.Exceeded.class.getName());
 
   /** When each message was first postponed. */
-  private final Map<ByteBuffer, Long> since = new BoundedMap<>(MOST_MESSAGES);
+  private final Map<ByteBuffer, Long> firstPostponedNanos = new BoundedMap<>(MAX_TRACKED_MESSAGES);
 
-  private @Nullable Long contendedAt;
+  private @Nullable Long lastContentionNanos;
 
   /** Whether a framework reports a conflict by this failure or one of its causes. */
-  static boolean isReported(Throwable failure) {
-    return causes(failure).anyMatch(Conflicts::isConflict);
+  static boolean isReportedByFramework(Throwable failure) {
+    return causeChain(failure).anyMatch(Conflicts::isConflict);
   }
 
   /** Whether the handler has itself decided what happens to the message. */
-  static boolean isDecided(Throwable failure) {
-    return causes(failure)
+  static boolean isDecidedByHandler(Throwable failure) {
+    return causeChain(failure)
         .anyMatch(
             one ->
                 one instanceof Unprocessable
@@ -103,14 +103,14 @@ final class Conflicts {
             || SQLTransactionRollbackException.class.isAssignableFrom(named));
   }
 
-  private static Stream<Throwable> causes(Throwable failure) {
+  private static Stream<Throwable> causeChain(Throwable failure) {
     return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
-        .limit(DEEPEST)
-        .flatMap(Conflicts::withBranches);
+        .limit(MAX_CAUSE_DEPTH)
+        .flatMap(Conflicts::withXaBranchFailures);
   }
 
   /** A failure with those of its XA branches, which a Jakarta manager adds as suppressed ones. */
-  private static Stream<Throwable> withBranches(Throwable failure) {
+  private static Stream<Throwable> withXaBranchFailures(Throwable failure) {
     return failure.getClass().getName().equals("jakarta.transaction.RollbackException")
         ? Stream.concat(Stream.of(failure), Stream.of(failure.getSuppressed()))
         : Stream.of(failure);
@@ -126,12 +126,12 @@ final class Conflicts {
 
   private static boolean isConflictType(Class<?> thrown) {
     return Stream.<Class<?>>iterate(thrown, type -> type != null, Class::getSuperclass)
-        .anyMatch(type -> TYPES.contains(type.getName()));
+        .anyMatch(type -> CONFLICT_CLASS_NAMES.contains(type.getName()));
   }
 
   /** A random pause that grows with the attempts, so that the same calls do not conflict again. */
   static Duration pauseAfter(int attempt) {
-    long longest = Math.min(LONGEST_PAUSE_NANOS, 2_000_000L << Math.min(attempt, 16));
+    long longest = Math.min(MAX_PAUSE_NANOS, 2_000_000L << Math.min(attempt, 16));
     return Duration.ofNanos(ThreadLocalRandom.current().nextLong(longest));
   }
 
@@ -140,42 +140,46 @@ final class Conflicts {
     if (isContended(nowNanos)) {
       return 2 * MAX_TRANSACTIONS;
     }
-    return since.containsKey(key(messages.get(0))) ? 1 : MAX_TRANSACTIONS;
+    return firstPostponedNanos.containsKey(messageDigest(messages.get(0))) ? 1 : MAX_TRANSACTIONS;
   }
 
   private boolean isContended(long nowNanos) {
-    return contendedAt != null && nowNanos - contendedAt < CONTENDED_FOR.toNanos();
+    return lastContentionNanos != null
+        && nowNanos - lastContentionNanos < CONTENTION_DURATION.toNanos();
   }
 
   /**
    * Records a postponement; false if the conflict must count as a failure instead.
    *
-   * @param ofDatabase whether the database has reported it, which proves that another transaction
-   *     is its cause
+   * @param reportedByDatabase whether the database has reported it, which proves that another
+   *     transaction is its cause
    */
-  synchronized boolean allowPostponing(List<Received> messages, boolean ofDatabase, long nowNanos) {
-    if (!ofDatabase && !isContended(nowNanos) && !since.containsKey(key(messages.get(0)))) {
+  synchronized boolean tryPostpone(
+      List<Received> messages, boolean reportedByDatabase, long nowNanos) {
+    if (!reportedByDatabase
+        && !isContended(nowNanos)
+        && !firstPostponedNanos.containsKey(messageDigest(messages.get(0)))) {
       return false;
     }
     boolean allowed = true;
     for (Received message : messages) {
-      long first = since.computeIfAbsent(key(message), any -> nowNanos);
-      allowed &= nowNanos - first < POSTPONED_FOR.toNanos();
+      long first = firstPostponedNanos.computeIfAbsent(messageDigest(message), any -> nowNanos);
+      allowed &= nowNanos - first < MAX_POSTPONEMENT.toNanos();
     }
     return allowed;
   }
 
   /** Records that messages were processed, after so many lost transactions of this call. */
   synchronized void recordSuccess(List<Received> messages, int losses, long nowNanos) {
-    if (losses >= LOSSES_OF_CONTENTION) {
-      contendedAt = nowNanos;
+    if (losses >= MIN_LOSSES_FOR_CONTENTION) {
+      lastContentionNanos = nowNanos;
     }
-    if (!since.isEmpty()) {
-      messages.forEach(message -> since.remove(key(message)));
+    if (!firstPostponedNanos.isEmpty()) {
+      messages.forEach(message -> firstPostponedNanos.remove(messageDigest(message)));
     }
   }
 
-  private static ByteBuffer key(Received message) {
+  private static ByteBuffer messageDigest(Received message) {
     return ByteBuffer.wrap(RowKey.of(message.topic(), message.id()));
   }
 }

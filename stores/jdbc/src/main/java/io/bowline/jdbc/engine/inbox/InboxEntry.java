@@ -16,73 +16,75 @@ import java.util.Optional;
  */
 final class InboxEntry {
   /** The most characters of a base id that leave room for the suffix in {@code message_id}. */
-  private static final int SHOWN_BASE = 210;
+  private static final int MAX_BASE_ID_CHARS = 210;
 
   final Received message;
 
   /** The row key for the first message with this base id. */
-  final byte[] first;
+  final byte[] baseRowKey;
 
   private final String group;
   private final String id;
-  private final Optional<String> event;
-  private final Optional<DerivedId> derived;
+  private final Optional<String> cloudEventId;
+  private final Optional<DerivedId> derivedId;
 
   InboxEntry(Received message, String group, InboxIds ids) {
-    this.event = ids.event();
+    this.cloudEventId = ids.eventId();
     this.message = message;
-    this.id = ids.own();
+    this.id = ids.ownId();
     this.group = group;
-    this.derived = DerivedId.in(id);
-    this.first = RowKey.of(message.topic(), group, base());
+    this.derivedId = DerivedId.parse(id);
+    this.baseRowKey = RowKey.of(message.topic(), group, baseId());
   }
 
-  /** The entry that all publications of a CloudEvent share; it uses its {@link #furtherKey}. */
-  Optional<InboxEntry> ofEvent() {
-    return event.map(
+  /** The entry that all publications of a CloudEvent share; it uses its {@link #ownRowKey}. */
+  Optional<InboxEntry> cloudEventEntry() {
+    return cloudEventId.map(
         shared -> new InboxEntry(message, group, new InboxIds(shared, Optional.empty())));
   }
 
-  private String base() {
-    return derived.map(DerivedId::base).orElse(id);
+  private String baseId() {
+    return derivedId.map(DerivedId::base).orElse(id);
   }
 
   /** The row key for this message if another message was the first with its base id. */
-  byte[] furtherKey() {
+  byte[] ownRowKey() {
     return RowKey.of(message.topic(), group, id, "further");
   }
 
   Locator firstRow() {
-    return new Locator(first, shownId());
+    return new Locator(baseRowKey, storedId());
   }
 
   Locator furtherRow() {
-    return new Locator(furtherKey(), shownId());
+    return new Locator(ownRowKey(), storedId());
   }
 
   boolean isDerived() {
-    return derived.isPresent();
+    return derivedId.isPresent();
   }
 
   /** The value for column {@code message_id}; a derived id is truncated before its suffix. */
-  String shownId() {
-    return isDerived() ? RowKey.shown(base(), SHOWN_BASE) + suffix(id) : RowKey.shown(id);
+  String storedId() {
+    return isDerived()
+        ? RowKey.truncateName(baseId(), MAX_BASE_ID_CHARS) + derivedSuffix(id)
+        : RowKey.truncateName(id);
   }
 
   /**
    * Whether a stored {@code message_id} of the same base id belongs to this message. Only the
    * suffix is compared, which is ASCII: the column may have altered the rest.
    */
-  boolean isShownAs(String shownId) {
-    return suffix(shownId).equals(suffix(id));
+  boolean matchesStoredId(String storedId) {
+    return derivedSuffix(storedId).equals(derivedSuffix(id));
   }
 
   /** Whether a row that an older version wrote for the base id at this time may be this entry's. */
-  boolean mayBeOf(long doneAt) {
-    return derived.filter(parts -> parts.isNewerThan(doneAt)).isEmpty();
+  boolean mayMatchLegacyRow(long doneAt) {
+    return derivedId.filter(parts -> parts.isNewerThan(doneAt)).isEmpty();
   }
 
-  private static String suffix(String id) {
-    return DerivedId.in(id).map(parts -> id.substring(parts.base().length())).orElse("");
+  private static String derivedSuffix(String id) {
+    return DerivedId.parse(id).map(parts -> id.substring(parts.base().length())).orElse("");
   }
 }

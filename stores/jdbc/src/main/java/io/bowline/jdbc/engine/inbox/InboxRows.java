@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import static io.bowline.jdbc.engine.sql.InboxInsert.hex;
+import static io.bowline.jdbc.engine.sql.InboxInsert.toHex;
 
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.OncePerMinute;
@@ -45,29 +45,30 @@ import org.slf4j.LoggerFactory;
 public final class InboxRows implements InboxRun.Claim {
   private static final Logger log = LoggerFactory.getLogger(InboxRows.class);
 
-  public static final String NAME = "bowline_inbox";
-  public static final Table TABLE = new Table(NAME, InboxInsert.COLUMNS);
+  public static final String TABLE_NAME = "bowline_inbox";
+  public static final Table TABLE = new Table(TABLE_NAME, InboxInsert.COLUMNS);
 
   private static final String SERIALIZATION_FAILURE = "40001";
   private static final String READ_COLUMNS = "message_id, done_at, group_key, message_key";
 
   private static final AgedRows BY_AGE =
-      AgedRows.of(NAME, Time.millis("done_at"), "message_key").ownedBy("topic");
+      AgedRows.of(TABLE_NAME, Time.millisColumn("done_at"), "message_key")
+          .withOwnerColumns("topic");
 
   private final String group;
   private final byte[] groupKey;
 
   /** The group key in the rows of older versions, which record no {@link DerivedId}. */
-  private final byte[] releasedGroupKey;
+  private final byte[] legacyGroupKey;
 
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
 
-  private record Row(String key, String id, long doneAt, boolean released) {}
+  private record Row(String key, String id, long processedAtMillis, boolean legacy) {}
 
   public InboxRows(String group) {
     this.group = group;
     this.groupKey = RowKey.of(group, 2);
-    this.releasedGroupKey = RowKey.of(group);
+    this.legacyGroupKey = RowKey.of(group);
   }
 
   /**
@@ -78,9 +79,11 @@ public final class InboxRows implements InboxRun.Claim {
    * @return the messages that had no row, in their order
    */
   @Override
-  public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
+  public List<Received> recordNew(Transaction transaction, List<Received> messages)
+      throws SQLException {
     List<InboxEntry> entries = messages.stream().map(this::toEntry).toList();
-    Set<InboxEntry> fresh = new HashSet<>(insert(transaction, entries, entry -> entry.first));
+    Set<InboxEntry> fresh =
+        new HashSet<>(insertAbsentEntries(transaction, entries, entry -> entry.baseRowKey));
     List<Locator> asked = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
@@ -94,14 +97,14 @@ public final class InboxRows implements InboxRun.Claim {
     List<InboxEntry> further = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
-        if (!isFirst(rows.get(hex(entry.first)), entry)) {
+        if (!isRecordedInBaseRow(rows.get(toHex(entry.baseRowKey)), entry)) {
           further.add(entry);
         }
-      } else if (entry.isDerived() && rows.containsKey(hex(entry.furtherKey()))) {
+      } else if (entry.isDerived() && rows.containsKey(toHex(entry.ownRowKey()))) {
         fresh.remove(entry); // a duplicate: the base id's first row was purged before its own
       }
     }
-    fresh.addAll(insert(transaction, further, InboxEntry::furtherKey));
+    fresh.addAll(insertAbsentEntries(transaction, further, InboxEntry::ownRowKey));
     return recordEventsAndSkipRepeated(
         transaction, entries.stream().filter(fresh::contains).toList());
   }
@@ -116,31 +119,31 @@ public final class InboxRows implements InboxRun.Claim {
     List<InboxEntry> events = new ArrayList<>();
     List<InboxEntry> deciding = new ArrayList<>(fresh.size());
     for (InboxEntry entry : fresh) {
-      Optional<InboxEntry> event = entry.ofEvent();
+      Optional<InboxEntry> event = entry.cloudEventEntry();
       event.ifPresent(events::add);
       deciding.add(event.orElse(entry));
     }
     if (!events.isEmpty()) {
       Set<InboxEntry> repeated = new HashSet<>(events);
-      insert(transaction, events, InboxEntry::furtherKey).forEach(repeated::remove);
+      insertAbsentEntries(transaction, events, InboxEntry::ownRowKey).forEach(repeated::remove);
       deciding.removeAll(repeated);
     }
     return deciding.stream().map(entry -> entry.message).toList();
   }
 
   /** Whether the existing row for the first message of a base id records this message. */
-  private boolean isFirst(@Nullable Row row, InboxEntry entry) throws SQLException {
+  private boolean isRecordedInBaseRow(@Nullable Row row, InboxEntry entry) throws SQLException {
     if (row == null) {
       throw new SQLTransactionRollbackException(
           "The row of message %s in table %s was changed by a concurrent transaction"
-              .formatted(entry.shownId(), NAME),
+              .formatted(entry.storedId(), TABLE_NAME),
           SERIALIZATION_FAILURE);
     }
-    if (!row.released) {
-      return entry.isShownAs(row.id);
+    if (!row.legacy) {
+      return entry.matchesStoredId(row.id);
     }
-    boolean same = entry.mayBeOf(row.doneAt);
-    if (same && entry.isDerived() && warnings.allows("released")) {
+    boolean same = entry.mayMatchLegacyRow(row.processedAtMillis);
+    if (same && entry.isDerived() && warningLimiter.allows("released")) {
       log.warn(
           "{} of group {} is skipped as the message that an earlier version of Bowline processed"
               + " under the id {}, which other messages may have too. Logged at most once a minute",
@@ -162,25 +165,26 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   private Row toRow(ResultSet row) throws SQLException {
-    boolean released = Arrays.equals(row.getBytes(3), releasedGroupKey);
-    return new Row(hex(row.getBytes(4)), row.getString(1), row.getLong(2), released);
+    boolean released = Arrays.equals(row.getBytes(3), legacyGroupKey);
+    return new Row(toHex(row.getBytes(4)), row.getString(1), row.getLong(2), released);
   }
 
   @Override
   public Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
-    return Optional.of(() -> isHeld(transaction, messages));
+    return Optional.of(() -> isFirstMessageRecorded(transaction, messages));
   }
 
-  private boolean isHeld(Transaction transaction, List<Received> messages) throws SQLException {
+  private boolean isFirstMessageRecorded(Transaction transaction, List<Received> messages)
+      throws SQLException {
     InboxEntry entry = toEntry(messages.get(0));
     Map<String, Row> rows = readRows(transaction, List.of(entry.firstRow(), entry.furtherRow()));
-    Row first = rows.get(hex(entry.first));
-    return (first != null && entry.isShownAs(first.id))
-        || rows.containsKey(hex(entry.furtherKey()));
+    Row first = rows.get(toHex(entry.baseRowKey));
+    return (first != null && entry.matchesStoredId(first.id))
+        || rows.containsKey(toHex(entry.ownRowKey()));
   }
 
   /** When a message was processed; empty if no row records it. Changes nothing. */
-  public static Optional<Instant> doneAt(Transaction transaction, DedupeKey message)
+  public static Optional<Instant> findProcessedAt(Transaction transaction, DedupeKey message)
       throws SQLException {
     Received.Origin named = new Received.Origin(message.topic(), 0, "", message.messageId());
     InboxEntry entry =
@@ -191,58 +195,63 @@ public final class InboxRows implements InboxRun.Claim {
     Map<String, Row> rows =
         new InboxRows(message.group())
             .readRows(transaction, List.of(entry.firstRow(), entry.furtherRow()));
-    return Optional.ofNullable(rows.get(hex(entry.first)))
-        .filter(row -> row.released ? entry.mayBeOf(row.doneAt) : entry.isShownAs(row.id))
-        .or(() -> Optional.ofNullable(rows.get(hex(entry.furtherKey()))))
-        .map(row -> Instant.ofEpochMilli(row.doneAt));
+    return Optional.ofNullable(rows.get(toHex(entry.baseRowKey)))
+        .filter(
+            row ->
+                row.legacy
+                    ? entry.mayMatchLegacyRow(row.processedAtMillis)
+                    : entry.matchesStoredId(row.id))
+        .or(() -> Optional.ofNullable(rows.get(toHex(entry.ownRowKey()))))
+        .map(row -> Instant.ofEpochMilli(row.processedAtMillis));
   }
 
   /** Inserts a row for each entry whose key is absent, and returns the inserted entries. */
-  private List<InboxEntry> insert(
+  private List<InboxEntry> insertAbsentEntries(
       Transaction transaction, List<InboxEntry> entries, Function<InboxEntry, byte[]> key)
       throws SQLException {
     List<byte[]> keys = entries.stream().map(key).toList();
     // Of entries with equal keys, only the first can be new.
     Map<InboxInsert.Row, InboxEntry> rows = new LinkedHashMap<>();
     byte[] last = null;
-    for (int at : RowKey.ascending(keys)) {
+    for (int at : RowKey.indexesInLockOrder(keys)) {
       InboxEntry entry = entries.get(at);
       if (!Arrays.equals(last, keys.get(at))) {
         last = keys.get(at);
         rows.put(
-            new InboxInsert.Row(last, RowKey.shown(entry.message.topic()), entry.shownId()), entry);
+            new InboxInsert.Row(last, RowKey.truncateName(entry.message.topic()), entry.storedId()),
+            entry);
       }
     }
     List<InboxEntry> inserted = new ArrayList<>();
     for (List<InboxInsert.Row> some :
-        IdList.parts(List.copyOf(rows.keySet()), InboxInsert.MOST_ROWS)) {
-      insert(transaction, some).forEach(row -> inserted.add(rows.get(row)));
+        IdList.partition(List.copyOf(rows.keySet()), InboxInsert.MAX_ROWS_PER_STATEMENT)) {
+      insertAbsentRows(transaction, some).forEach(row -> inserted.add(rows.get(row)));
     }
     return inserted;
   }
 
-  private List<InboxInsert.Row> insert(Transaction transaction, List<InboxInsert.Row> rows)
-      throws SQLException {
+  private List<InboxInsert.Row> insertAbsentRows(
+      Transaction transaction, List<InboxInsert.Row> rows) throws SQLException {
     Dialect dialect = transaction.dialect();
     if (rows.size() > 1) {
-      InboxInsert all = new InboxInsert(groupKey, RowKey.shown(group), rows);
+      InboxInsert all = new InboxInsert(groupKey, RowKey.truncateName(group), rows);
       Set<String> keys = dialect.insertAbsent(transaction, all).orElse(null);
       if (keys != null) {
-        return rows.stream().filter(row -> keys.contains(hex(row.key()))).toList();
+        return rows.stream().filter(row -> keys.contains(toHex(row.key()))).toList();
       }
     }
     List<InboxInsert.Row> inserted = new ArrayList<>();
     String insert =
         "insert into "
-            + NAME
+            + TABLE_NAME
             + " ("
             + TABLE.columns()
             + ") values (?, ?, ?, ?, ?, "
-            + dialect.millis()
+            + dialect.nowMillisSql()
             + ")";
     for (InboxInsert.Row row : rows) {
       if (transaction.insertIfAbsent(
-          insert, row.key(), groupKey, row.topic(), RowKey.shown(group), row.id())) {
+          insert, row.key(), groupKey, row.topic(), RowKey.truncateName(group), row.id())) {
         inserted.add(row);
       }
     }
@@ -250,20 +259,20 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   /** The group's rows for the purge by age and topic: those of older versions, and the others. */
-  public List<AgedRows> aged() {
-    AgedRows all = BY_AGE.alsoReading("message_id").deletedBy(InboxRows::deleteExpired);
+  public List<AgedRows> purgeableRows() {
+    AgedRows all = BY_AGE.alsoReading("message_id").withDeletion(InboxRows::deleteExpired);
     return List.of(
-        all.where("group_key = ?", releasedGroupKey), all.where("group_key = ?", groupKey));
+        all.where("group_key = ?", legacyGroupKey), all.where("group_key = ?", groupKey));
   }
 
   private static int deleteExpired(Transaction transaction, List<AgedRows.Row> rows, long expiry)
       throws SQLException {
     if (rows.isEmpty() || !InboxTimeIndex.exists(transaction)) {
-      return BY_AGE.delete(transaction, rows, expiry);
+      return BY_AGE.deleteIfExpired(transaction, rows, expiry);
     }
     List<Locator> expired =
         rows.stream()
-            .map(row -> new Locator((byte[]) row.key().get(0), row.details().get(0)))
+            .map(row -> new Locator((byte[]) row.keyValues().get(0), row.details().get(0)))
             .toList();
     return InboxTimeIndex.delete(transaction, expired, expiry);
   }

@@ -50,18 +50,18 @@ public final class InboxRun implements NeededStore, AtRisk {
   private static final Logger log = LoggerFactory.getLogger(InboxRun.class);
 
   /** How long a consumer's start waits for the check of the database: 5 s. */
-  private static final Duration CHECKED_WITHIN = Duration.ofSeconds(5);
+  private static final Duration START_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
-  private final Transactions known;
-  private final String memory;
+  private final Transactions transactions;
+  private final String description;
   private final Duration timeout;
-  private final TimeLimits limits;
+  private final TimeLimits timeLimits;
   private final @Nullable ManagedTransactions manager;
   private final Conflicts conflicts = new Conflicts();
   private final LongAdder duplicates = new LongAdder();
 
   /** How many handlers are running inside their transactions. */
-  private final AtomicInteger working = new AtomicInteger();
+  private final AtomicInteger runningHandlers = new AtomicInteger();
 
   /** Records messages in the transaction of their effects. */
   public interface Claim {
@@ -70,7 +70,7 @@ public final class InboxRun implements NeededStore, AtRisk {
      *
      * @return the messages that take effect now, in their order
      */
-    List<Received> take(Transaction transaction, List<Received> messages) throws SQLException;
+    List<Received> recordNew(Transaction transaction, List<Received> messages) throws SQLException;
 
     /**
      * Finds the record of these messages again, which shows that the transaction was not rolled
@@ -85,7 +85,7 @@ public final class InboxRun implements NeededStore, AtRisk {
 
   /** Processes messages that were not processed before. */
   public interface Work {
-    void in(List<Received> fresh, Connection connection) throws Exception;
+    void process(List<Received> fresh, Connection connection) throws Exception;
   }
 
   private record Task(List<Received> messages, Claim claim, Work work) {}
@@ -93,29 +93,36 @@ public final class InboxRun implements NeededStore, AtRisk {
   /**
    * One attempt that failed.
    *
-   * @param place where the database is, if that is known
+   * @param databaseKind where the database is, if that is known
    * @param overdue whether the handler had run for as long as the timeout
    */
   private record Failure(
-      Phase phase, SqlFailure kind, Throwable thrown, @Nullable Kind place, boolean overdue) {
-    Failure(Phase phase, SqlFailure kind, Throwable thrown, @Nullable Kind place) {
-      this(phase, kind, thrown, place, false);
+      Phase phase,
+      SqlFailure kind,
+      Throwable thrown,
+      @Nullable Kind databaseKind,
+      boolean overdue) {
+    Failure(Phase phase, SqlFailure kind, Throwable thrown, @Nullable Kind databaseKind) {
+      this(phase, kind, thrown, databaseKind, false);
     }
   }
 
   /**
-   * @param known provides connections
-   * @param memory where messages are recorded, for error messages: {@code "The inbox in table
+   * @param transactions provides connections
+   * @param description where messages are recorded, for error messages: {@code "The inbox in table
    *     bowline_inbox"}
    * @param manager begins and ends the transactions; null if this class does
    */
   public InboxRun(
-      Transactions known, String memory, Duration timeout, @Nullable ManagedTransactions manager) {
-    this.known = known;
-    this.memory = memory;
+      Transactions transactions,
+      String description,
+      Duration timeout,
+      @Nullable ManagedTransactions manager) {
+    this.transactions = transactions;
+    this.description = description;
     this.manager = manager;
     this.timeout = timeout;
-    this.limits = TimeLimits.ofHandler(timeout);
+    this.timeLimits = TimeLimits.ofHandler(timeout);
   }
 
   @Override
@@ -125,12 +132,12 @@ public final class InboxRun implements NeededStore, AtRisk {
 
   @Override
   public void probe() {
-    known.run("Asking for the time", Transaction::now);
+    transactions.run("Asking for the time", Transaction::queryNowMillis);
   }
 
   @Override
   public List<String> risks() {
-    return known.risks();
+    return transactions.risks();
   }
 
   /**
@@ -139,14 +146,15 @@ public final class InboxRun implements NeededStore, AtRisk {
    */
   @Override
   public void checkAtStart() {
-    if (known.kind() != null && !(manager instanceof JakartaTransactions)) {
+    if (transactions.cachedDatabaseKind() != null && !(manager instanceof JakartaTransactions)) {
       return;
     }
     UnsafeDatabase unsafe =
-        Threads.checkWithin("bowline-database-check", CHECKED_WITHIN, this::findUnsafeSetup)
+        Threads.checkWithin("bowline-database-check", START_CHECK_TIMEOUT, this::findUnsafeSetup)
             .orElse(null);
     if (unsafe != null) {
-      throw new IllegalStateException(memory + " is not started. " + unsafe.getMessage(), unsafe);
+      throw new IllegalStateException(
+          description + " is not started. " + unsafe.getMessage(), unsafe);
     }
   }
 
@@ -154,7 +162,8 @@ public final class InboxRun implements NeededStore, AtRisk {
     try {
       probe();
       if (manager instanceof JakartaTransactions) {
-        manager.run(limits.network(), connection -> {}); // refuses a pool that is not enlisted
+        manager.run(
+            timeLimits.networkTimeout(), connection -> {}); // refuses a pool that is not enlisted
       }
       return Optional.empty();
     } catch (UnsafeDatabase unsafe) {
@@ -167,8 +176,8 @@ public final class InboxRun implements NeededStore, AtRisk {
    * connection count as running for the consumer, but not here.
    */
   @Override
-  public boolean explains(Standstill standstill) {
-    return working.get() == 0;
+  public boolean canExplain(Standstill standstill) {
+    return runningHandlers.get() == 0;
   }
 
   /** How many duplicates were received. */
@@ -182,7 +191,7 @@ public final class InboxRun implements NeededStore, AtRisk {
    * @throws Postponed if the database is not available
    * @throws Exception the handler's
    */
-  public void run(List<Received> messages, Claim claim, Work work) throws Exception {
+  public void processOnce(List<Received> messages, Claim claim, Work work) throws Exception {
     Task task = new Task(messages, claim, work);
     long begun = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
@@ -197,14 +206,14 @@ public final class InboxRun implements NeededStore, AtRisk {
       }
       Duration since = Duration.ofNanos(System.nanoTime() - begun);
       if (isConflict(failure)) {
-        awaitRepetition(messages, failure, attempt, since);
+        pauseBeforeRetry(messages, failure, attempt, since);
         continue;
       }
-      switch (InboxVerdict.of(failure.phase, failure.kind.cause(), attempt, since)) {
+      switch (InboxVerdict.of(failure.phase, failure.kind.toVerdictCause(), attempt, since)) {
         case AGAIN ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
         case POSTPONE -> throw toPostponed(failure, attempt);
-        case THROW -> raise(failure.thrown);
+        case THROW -> rethrow(failure.thrown);
       }
     }
   }
@@ -213,31 +222,35 @@ public final class InboxRun implements NeededStore, AtRisk {
   private static boolean isConflict(Failure failure) {
     return (failure.phase == Phase.HANDLER || failure.phase == Phase.COMMIT)
         && (failure.kind == SqlFailure.LOST
-            || (failure.kind == SqlFailure.OTHER && Conflicts.isReported(failure.thrown)))
+            || (failure.kind == SqlFailure.OTHER
+                && Conflicts.isReportedByFramework(failure.thrown)))
         && !(failure.thrown instanceof TransactionCheck.Ended)
-        && !Conflicts.isDecided(failure.thrown);
+        && !Conflicts.isDecidedByHandler(failure.thrown);
   }
 
   /** Pauses after a conflict, or throws if this call may not repeat its transaction. */
-  private void awaitRepetition(
+  private void pauseBeforeRetry(
       List<Received> messages, Failure conflict, int attempt, Duration since) throws Exception {
     long now = System.nanoTime();
     if (Conflicts.isFatal(conflict.thrown, conflict.kind == SqlFailure.LOST)) {
-      raise(conflict.thrown);
+      rethrow(conflict.thrown);
     } else if (attempt < conflicts.maxTransactions(messages, now)
-        && since.compareTo(InboxVerdict.AGAIN_WITHIN) < 0) {
+        && since.compareTo(InboxVerdict.RETRY_WINDOW) < 0) {
       log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown);
       Threads.pause(Machine.REAL, Conflicts.pauseAfter(attempt));
-    } else if (conflicts.allowPostponing(
-        messages, SqlFailure.in(conflict.thrown).isPresent(), now)) {
+    } else if (conflicts.tryPostpone(
+        messages, SqlFailure.findSqlException(conflict.thrown).isPresent(), now)) {
       throw new Postponed(
           ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
                   + " s. If that is frequent, lock the contested rows first, or lower the"
                   + " concurrency: %s")
-              .formatted(memory, Conflicts.POSTPONED_FOR.toSeconds(), conflict.thrown.getMessage()),
+              .formatted(
+                  description,
+                  Conflicts.MAX_POSTPONEMENT.toSeconds(),
+                  conflict.thrown.getMessage()),
           conflict.thrown);
     } else {
-      raise(conflict.thrown);
+      rethrow(conflict.thrown);
     }
   }
 
@@ -255,7 +268,7 @@ public final class InboxRun implements NeededStore, AtRisk {
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
                  + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
                  + " timeout")
-                .formatted(memory, describeMessages(task.messages), timeout.toMillis()),
+                .formatted(description, describeMessages(task.messages), timeout.toMillis()),
             cut.thrown);
     Work unrecorded =
         (fresh, connection) -> {
@@ -284,20 +297,21 @@ public final class InboxRun implements NeededStore, AtRisk {
           case HANDLER -> "the database failed during the handler";
           case COMMIT -> "the commit failed, or its answer did not arrive";
         };
-    String place = failure.place == null ? "the database" : failure.place.place();
+    String place =
+        failure.databaseKind == null ? "the database" : failure.databaseKind.redactedAddress();
     return new Postponed(
         "%s at %s: %s, attempt %d of at most %d: %s"
             .formatted(
-                memory,
+                description,
                 place,
                 what,
                 attempt,
-                InboxVerdict.ATTEMPTS,
-                failure.thrown.getMessage() + SqlFailure.remedy(failure.thrown)),
+                InboxVerdict.MAX_ATTEMPTS,
+                failure.thrown.getMessage() + SqlFailure.adviceFor(failure.thrown)),
         failure.thrown);
   }
 
-  private static void raise(Throwable thrown) throws Exception {
+  private static void rethrow(Throwable thrown) throws Exception {
     if (thrown instanceof Error error) {
       throw error;
     }
@@ -307,28 +321,29 @@ public final class InboxRun implements NeededStore, AtRisk {
   private @Nullable Failure runOwnTransaction(Task task) {
     Connection connection;
     try {
-      connection = known.connection();
+      connection = transactions.openConnection();
     } catch (SQLException | RuntimeException failure) {
-      return new Failure(Phase.CONNECT, SqlFailure.BROKEN, failure, known.kind());
+      return new Failure(
+          Phase.CONNECT, SqlFailure.BROKEN, failure, transactions.cachedDatabaseKind());
     }
     BorrowedConnection borrowed;
     try {
-      borrowed = known.lend(connection, limits);
+      borrowed = transactions.beginOn(connection, timeLimits);
     } catch (SQLException | RuntimeException failure) {
-      return classifyFailure(Phase.BEFORE, failure, known.kind());
+      return classifyFailure(Phase.BEFORE, failure, transactions.cachedDatabaseKind());
     }
-    Kind kind = Objects.requireNonNull(known.kind());
+    Kind kind = Objects.requireNonNull(transactions.cachedDatabaseKind());
     try {
       Failure failure = recordHandleAndCommit(connection, borrowed.transaction(), kind, task);
       if (failure != null) {
-        known.undo(borrowed, failure.thrown);
+        transactions.rollBackAfterFailure(borrowed, failure.thrown);
       }
       return failure;
     } catch (Throwable unexpected) {
-      known.undo(borrowed, unexpected);
+      transactions.rollBackAfterFailure(borrowed, unexpected);
       throw unexpected;
     } finally {
-      borrowed.giveBack();
+      borrowed.restoreAndClose();
     }
   }
 
@@ -342,12 +357,12 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
     int skipped = task.messages.size() - fresh.size();
     if (fresh.isEmpty()) {
-      CurrentCall.skipped();
+      CurrentCall.markSkipped();
       return commit(connection, kind, skipped);
     }
     Call call = new Call(connection, kind, fresh, task, Evidence.NONE);
-    Failure failure = call.handle();
-    failure = failure == null ? call.verify() : failure;
+    Failure failure = call.callHandler();
+    failure = failure == null ? call.verifyTransaction() : failure;
     failure = failure == null ? commit(connection, kind, skipped) : failure;
     return failure == null ? null : call.withOverdueFlag(failure);
   }
@@ -356,7 +371,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     try {
       connection.commit();
     } catch (SQLException uncertain) {
-      SqlFailure meaning = SqlFailure.ofCommit(kind.dialect(), uncertain);
+      SqlFailure meaning = SqlFailure.classifyCommitFailure(kind.dialect(), uncertain);
       return new Failure(Phase.COMMIT, meaning, uncertain, kind);
     }
     duplicates.add(skipped);
@@ -368,12 +383,13 @@ public final class InboxRun implements NeededStore, AtRisk {
       throws SQLException {
     long begun = System.nanoTime();
     try {
-      transaction.commitToDisk(); // the message is acknowledged after this commit
-      List<Received> fresh = task.claim.take(transaction, task.messages);
+      transaction.requireDurableCommit(); // the message is acknowledged after this commit
+      List<Received> fresh = task.claim.recordNew(transaction, task.messages);
       transaction.applySettings(); // the claim may have needed no statement
       return fresh;
     } catch (SQLException failure) {
-      if (!LockWait.isTimeout(transaction.dialect(), failure, begun, Transactions.QUERY_SECONDS)) {
+      if (!LockWait.isTimeout(
+          transaction.dialect(), failure, begun, Transactions.STATEMENT_TIMEOUT_SECONDS)) {
         throw failure;
       }
       throw new SQLTimeoutException(
@@ -381,7 +397,7 @@ public final class InboxRun implements NeededStore, AtRisk {
                   + " processing the same message or key. The database says: %s")
               .formatted(
                   describeMessages(task.messages),
-                  Transactions.QUERY_SECONDS,
+                  Transactions.STATEMENT_TIMEOUT_SECONDS,
                   failure.getMessage()),
           failure.getSQLState(),
           failure.getErrorCode(),
@@ -390,7 +406,7 @@ public final class InboxRun implements NeededStore, AtRisk {
   }
 
   private static String describeMessages(List<Received> messages) {
-    return RowKey.listed(
+    return RowKey.summarizeNames(
         messages.stream()
             .map(one -> "message " + one.id() + one.key().map(key -> " of key " + key).orElse(""))
             .toList());
@@ -399,39 +415,39 @@ public final class InboxRun implements NeededStore, AtRisk {
   private @Nullable Failure runManagedTransaction(ManagedTransactions by, Task task) {
     Managed work = new Managed(by, task);
     try {
-      ManagedWork.run(by, limits.network(), work);
+      ManagedWork.runInTransaction(by, timeLimits.networkTimeout(), work);
       if (!by.isConformant()) {
         work.requireCommitted();
       }
-      duplicates.add((long) task.messages.size() - work.fresh.size());
-      if (work.fresh.isEmpty()) {
-        CurrentCall.skipped();
+      duplicates.add((long) task.messages.size() - work.newMessages.size());
+      if (work.newMessages.isEmpty()) {
+        CurrentCall.markSkipped();
       }
       return null;
     } catch (Throwable thrown) { // the manager may throw whatever a handler throws
       Failure failure = work.classifyThrown(thrown);
-      return work.call == null ? failure : work.call.withOverdueFlag(failure);
+      return work.handlerCall == null ? failure : work.handlerCall.withOverdueFlag(failure);
     }
   }
 
   /** One attempt in a transaction of a manager. For one thread. */
   private final class Managed implements ManagedTransactions.Work, LevelSettingWork {
-    private final ManagedTransactions by;
+    private final ManagedTransactions transactionManager;
     private final Task task;
     private Phase phase = Phase.CONNECT;
-    private List<Received> fresh = List.of();
-    private @Nullable Call call;
+    private List<Received> newMessages = List.of();
+    private @Nullable Call handlerCall;
     private @Nullable Failure failure;
 
-    Managed(ManagedTransactions by, Task task) {
-      this.by = by;
+    Managed(ManagedTransactions transactionManager, Task task) {
+      this.transactionManager = transactionManager;
       this.task = task;
     }
 
     @Override
     public void in(Connection connection, String setLevel) throws Exception {
       // Null at first: the database is then queried, and refuses an isolation level after that.
-      Kind kind = known.kind();
+      Kind kind = transactions.cachedDatabaseKind();
       if (kind != null && kind.dialect().setsLevelWithStatement(connection)) {
         recordAndHandle(connection, List.of(setLevel));
       } else {
@@ -448,29 +464,29 @@ public final class InboxRun implements NeededStore, AtRisk {
     private void recordAndHandle(Connection connection, List<String> settings) throws Exception {
       phase = Phase.BEFORE;
       failure = null; // the manager may repeat its work
-      Kind kind = known.kind(connection);
+      Kind kind = transactions.detectDatabaseKind(connection);
       Transaction transaction =
-          Transaction.managed(connection, kind.dialect(), settings, limits.idle());
+          Transaction.joinManaged(connection, kind.dialect(), settings, timeLimits.idleTimeout());
       try {
         Evidence flag = transaction.raiseFlag();
-        fresh = recordMessages(transaction, task);
-        if (fresh.isEmpty()) {
+        newMessages = recordMessages(transaction, task);
+        if (newMessages.isEmpty()) {
           phase = Phase.COMMIT;
           return;
         }
         phase = Phase.HANDLER;
-        Call begun = new Call(connection, kind, fresh, task, flag);
-        call = begun;
-        endIfFailed(begun.handle());
-        by.beforeCommit(connection, same -> verifyBeforeCommit(begun));
+        Call begun = new Call(connection, kind, newMessages, task, flag);
+        handlerCall = begun;
+        throwIfFailed(begun.callHandler());
+        transactionManager.beforeCommit(connection, same -> verifyBeforeCommit(begun));
       } catch (Throwable thrown) {
-        if (!by.isConformant()) {
+        if (!transactionManager.isConformant()) {
           rollBack(connection);
         }
-        known.undo(by, connection, kind.dialect(), thrown);
+        transactions.discardIfReadOnly(transactionManager, connection, kind.dialect(), thrown);
         throw thrown;
       } finally {
-        by.afterCompletion(transaction::restoreSession);
+        transactionManager.afterCompletion(transaction::restoreSession);
       }
     }
 
@@ -491,22 +507,26 @@ public final class InboxRun implements NeededStore, AtRisk {
      * was marked for rollback.
      */
     void requireCommitted() throws Exception {
-      endIfFailed(failure);
-      if (fresh.isEmpty()) {
+      throwIfFailed(failure);
+      if (newMessages.isEmpty()) {
         return;
       }
       phase = Phase.COMMIT;
-      ManagedWork.run(by, limits.network(), this::requireRecord);
+      ManagedWork.runInTransaction(
+          transactionManager, timeLimits.networkTimeout(), this::requireRecord);
     }
 
     private void requireRecord(Connection connection) throws SQLException {
-      Transaction transaction = new Transaction(connection, known.dialect(connection));
-      Optional<Evidence> row = task.claim.evidence(transaction, fresh);
+      Transaction transaction = new Transaction(connection, transactions.detectDialect(connection));
+      Optional<Evidence> row = task.claim.evidence(transaction, newMessages);
       if (row.isPresent() && !row.get().exists()) {
         throw new IllegalStateException(
             ("%s returned normally, but has not committed the changes of %s. The handler may have"
                     + " caught an exception that marked the transaction for rollback%s")
-                .formatted(ManagedWork.name(by), describeMessages(fresh), ManagedWork.ADVICE));
+                .formatted(
+                    ManagedWork.describeManager(transactionManager),
+                    describeMessages(newMessages),
+                    ManagedWork.FAULTY_MANAGER_ADVICE));
       }
     }
 
@@ -515,29 +535,29 @@ public final class InboxRun implements NeededStore, AtRisk {
      * earlier, such as callbacks, counts as part of the handler.
      */
     private void verifyBeforeCommit(Call handled) throws Exception {
-      endIfFailed(handled.verify());
+      throwIfFailed(handled.verifyTransaction());
       phase = Phase.COMMIT;
     }
 
-    private void endIfFailed(@Nullable Failure found) throws Exception {
+    private void throwIfFailed(@Nullable Failure found) throws Exception {
       if (found != null) {
         failure = found;
-        raise(found.thrown);
+        rethrow(found.thrown);
       }
     }
 
     /** The meaning of an exception that the manager threw. */
     Failure classifyThrown(Throwable thrown) {
-      Kind kind = known.kind();
+      Kind kind = transactions.cachedDatabaseKind();
       if (failure != null) {
         return failure;
       }
       if (phase == Phase.CONNECT) {
         return new Failure(phase, SqlFailure.BROKEN, thrown, kind);
       }
-      SQLException sql = SqlFailure.in(thrown).orElse(null);
+      SQLException sql = SqlFailure.findSqlException(thrown).orElse(null);
       return phase == Phase.COMMIT && kind != null && sql != null
-          ? new Failure(phase, SqlFailure.ofCommit(kind.dialect(), sql), thrown, kind)
+          ? new Failure(phase, SqlFailure.classifyCommitFailure(kind.dialect(), sql), thrown, kind)
           : classifyFailure(phase, thrown, kind);
     }
   }
@@ -545,64 +565,77 @@ public final class InboxRun implements NeededStore, AtRisk {
   /** One call of the handler. Its methods return null unless the attempt has failed. */
   private final class Call {
     private final Connection connection;
-    private final Kind kind;
-    private final List<Received> fresh;
+    private final Kind databaseKind;
+    private final List<Received> newMessages;
     private final Work work;
-    private final boolean recorded;
-    private final TransactionCheck check;
-    private final GuardedConnection lent;
-    private final long begun = System.nanoTime();
+    private final boolean hasRecord;
+    private final TransactionCheck transactionCheck;
+    private final GuardedConnection guardedConnection;
+    private final long startNanos = System.nanoTime();
 
     /** How long the handler ran; null while it runs, or callbacks of a manager do. */
-    private @Nullable Duration took;
+    private @Nullable Duration handlerDuration;
 
     /**
      * @param flag shows without a round trip that the transaction goes on; if it does not, the
      *     record of the messages is read
      */
-    Call(Connection connection, Kind kind, List<Received> fresh, Task task, Evidence flag) {
-      Dialect dialect = kind.dialect();
-      Optional<Evidence> row = task.claim.evidence(new Transaction(connection, dialect), fresh);
+    Call(
+        Connection connection,
+        Kind databaseKind,
+        List<Received> newMessages,
+        Task task,
+        Evidence flag) {
+      Dialect dialect = databaseKind.dialect();
+      Optional<Evidence> row =
+          task.claim.evidence(new Transaction(connection, dialect), newMessages);
       this.connection = connection;
-      this.kind = kind;
-      this.fresh = fresh;
+      this.databaseKind = databaseKind;
+      this.newMessages = newMessages;
       this.work = task.work;
-      this.recorded = row.isPresent();
-      this.check =
-          row.map(evidence -> TransactionCheck.byRow(connection, dialect, flag.or(evidence)))
-              .orElseGet(() -> TransactionCheck.byMark(connection, dialect, "bowline_inbox"));
-      this.lent = GuardedConnection.ofHandler(connection, dialect, check, manager != null);
+      this.hasRecord = row.isPresent();
+      this.transactionCheck =
+          row.map(
+                  evidence ->
+                      TransactionCheck.withRowEvidence(connection, dialect, flag.or(evidence)))
+              .orElseGet(
+                  () -> TransactionCheck.withMarkEvidence(connection, dialect, "bowline_inbox"));
+      this.guardedConnection =
+          GuardedConnection.forHandler(connection, dialect, transactionCheck, manager != null);
     }
 
-    @Nullable Failure handle() {
-      working.incrementAndGet();
+    @Nullable Failure callHandler() {
+      runningHandlers.incrementAndGet();
       try {
         if (manager != null) {
-          check.unobserved();
+          transactionCheck.beforeUnobservedAccess();
         }
-        work.in(fresh, lent.guarded());
+        work.process(newMessages, guardedConnection.connectionProxy());
         if (manager != null) {
-          check.verifyNotAborted(); // the manager may refuse the commit without saying why
+          transactionCheck
+              .verifyNotAborted(); // the manager may refuse the commit without saying why
         }
         return null;
       } catch (Throwable thrown) {
         // Nothing may be committed, whatever the handler has thrown.
-        took = elapsed();
+        handlerDuration = elapsed();
         return classifyHandlerException(thrown);
       } finally {
-        working.decrementAndGet();
-        lent.end();
+        runningHandlers.decrementAndGet();
+        guardedConnection.invalidate();
       }
     }
 
     private Duration elapsed() {
-      return Duration.ofNanos(System.nanoTime() - begun);
+      return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
     /** The failure, with whether the handler had reached the timeout. */
     Failure withOverdueFlag(Failure failure) {
-      boolean overdue = (took == null ? elapsed() : took).compareTo(timeout) >= 0;
-      return new Failure(failure.phase, failure.kind, failure.thrown, failure.place, overdue);
+      boolean overdue =
+          (handlerDuration == null ? elapsed() : handlerDuration).compareTo(timeout) >= 0;
+      return new Failure(
+          failure.phase, failure.kind, failure.thrown, failure.databaseKind, overdue);
     }
 
     /**
@@ -610,19 +643,29 @@ public final class InboxRun implements NeededStore, AtRisk {
      * unknown which database threw it, so it is attributed to this one.
      */
     private Failure classifyHandlerException(Throwable thrown) {
-      SQLException fatal = check.fatal();
+      SQLException fatal = transactionCheck.fatalFailure();
       if (fatal != null) {
-        return new Failure(Phase.HANDLER, SqlFailure.of(kind.dialect(), fatal), thrown, kind);
+        return new Failure(
+            Phase.HANDLER,
+            SqlFailure.classify(databaseKind.dialect(), fatal),
+            thrown,
+            databaseKind);
       }
-      boolean ours = manager != null || SqlFailure.in(thrown).filter(lent::threw).isPresent();
+      boolean ours =
+          manager != null
+              || SqlFailure.findSqlException(thrown)
+                  .filter(guardedConnection::isLastFailure)
+                  .isPresent();
       Failure failure =
           ours
-              ? classifyFailure(Phase.HANDLER, thrown, kind)
-              : new Failure(Phase.HANDLER, SqlFailure.OTHER, thrown, kind);
+              ? classifyFailure(Phase.HANDLER, thrown, databaseKind)
+              : new Failure(Phase.HANDLER, SqlFailure.OTHER, thrown, databaseKind);
       // A state is the database's answer. A pool may close an intact connection after it.
-      boolean answered = ours && SqlFailure.in(thrown).map(SQLException::getSQLState).isPresent();
-      return failure.kind == SqlFailure.OTHER && !answered && isBroken()
-          ? new Failure(Phase.HANDLER, SqlFailure.BROKEN, explainBreak(thrown), kind)
+      boolean answered =
+          ours && SqlFailure.findSqlException(thrown).map(SQLException::getSQLState).isPresent();
+      return failure.kind == SqlFailure.OTHER && !answered && isConnectionBroken()
+          ? new Failure(
+              Phase.HANDLER, SqlFailure.BROKEN, brokenConnectionError(thrown), databaseKind)
           : failure;
     }
 
@@ -630,9 +673,9 @@ public final class InboxRun implements NeededStore, AtRisk {
      * Asks the database whether the connection is broken, because a framework can hide a broken
      * connection from the handler: Hibernate 7 then finds no row by its id.
      */
-    private boolean isBroken() {
+    private boolean isConnectionBroken() {
       try {
-        return !connection.isValid(Transactions.QUERY_SECONDS);
+        return !connection.isValid(Transactions.STATEMENT_TIMEOUT_SECONDS);
       } catch (SQLException | RuntimeException refused) {
         return false; // a manager may refuse all calls in a transaction that it will roll back
       }
@@ -642,7 +685,7 @@ public final class InboxRun implements NeededStore, AtRisk {
      * Creates the error for a broken connection. The handler's exception is attached as suppressed,
      * not as the cause, so that it cannot count as fatal.
      */
-    private static SQLException explainBreak(Throwable thrown) {
+    private static SQLException brokenConnectionError(Throwable thrown) {
       SQLException broken =
           new SQLRecoverableException(
               "The connection to the database broke, and the handler then threw " + thrown);
@@ -650,18 +693,18 @@ public final class InboxRun implements NeededStore, AtRisk {
       return broken;
     }
 
-    @Nullable Failure verify() {
-      took = elapsed();
+    @Nullable Failure verifyTransaction() {
+      handlerDuration = elapsed();
       try {
-        check.verify();
+        transactionCheck.verifyIntact();
         return null;
       } catch (TransactionCheck.Ended ended) {
         // The transaction may have ended by a commit, which a retry would not notice without a
         // row for the message.
-        SqlFailure meaning = recorded ? SqlFailure.LOST : SqlFailure.OTHER;
-        return new Failure(Phase.HANDLER, meaning, ended, kind);
+        SqlFailure meaning = hasRecord ? SqlFailure.LOST : SqlFailure.OTHER;
+        return new Failure(Phase.HANDLER, meaning, ended, databaseKind);
       } catch (SQLException | RuntimeException failure) {
-        return classifyFailure(Phase.HANDLER, failure, kind);
+        return classifyFailure(Phase.HANDLER, failure, databaseKind);
       }
     }
   }
@@ -670,8 +713,8 @@ public final class InboxRun implements NeededStore, AtRisk {
     SqlFailure meaning =
         kind == null
             ? SqlFailure.OTHER
-            : SqlFailure.in(failure)
-                .map(sql -> SqlFailure.of(kind.dialect(), sql))
+            : SqlFailure.findSqlException(failure)
+                .map(sql -> SqlFailure.classify(kind.dialect(), sql))
                 .orElse(SqlFailure.OTHER);
     return new Failure(phase, meaning, failure, kind);
   }

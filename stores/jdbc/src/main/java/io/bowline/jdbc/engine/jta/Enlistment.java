@@ -10,7 +10,7 @@ import java.sql.SQLException;
  * class of Jakarta. Thread-safe.
  */
 public final class Enlistment {
-  private volatile boolean enlists;
+  private volatile boolean poolEnlists;
 
   /**
    * Whether this connection is part of the thread's Jakarta transaction. JDBC has no method that
@@ -18,8 +18,8 @@ public final class Enlistment {
    * that has tried, so that is done only until it has been refused once. From then on, the caller
    * must know that the thread has a Jakarta transaction.
    */
-  public boolean includes(Connection connection) throws SQLException {
-    if (enlists && !connection.getAutoCommit()) {
+  public boolean isEnlisted(Connection connection) throws SQLException {
+    if (poolEnlists && !connection.getAutoCommit()) {
       return true;
     }
     connection.createStatement().close(); // some pools enlist a connection at its first statement
@@ -30,10 +30,10 @@ public final class Enlistment {
       connection.rollback();
       return false;
     } catch (SQLException refused) {
-      if (SqlFailure.isBroken(refused)) {
+      if (SqlFailure.isConnectionBroken(refused)) {
         throw refused;
       }
-      enlists = true;
+      poolEnlists = true;
       return true;
     }
   }

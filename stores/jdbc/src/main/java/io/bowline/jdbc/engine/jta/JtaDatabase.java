@@ -23,7 +23,7 @@ public final class JtaDatabase {
   }
 
   /** The pool, for work that must not join the thread's transaction. */
-  public DataSource outside() {
+  public DataSource suspendingDataSource() {
     return new SuspendingSource(manager, pool);
   }
 
@@ -32,11 +32,11 @@ public final class JtaDatabase {
    *
    * @throws UnsafeDatabase if the pool does not take part in it
    */
-  Connection connection() throws SQLException {
+  Connection openEnlistedConnection() throws SQLException {
     Connection connection = pool.getConnection();
     try {
-      if (!enlistment.includes(connection)) {
-        throw UnsafeDatabase.refusal(
+      if (!enlistment.isEnlisted(connection)) {
+        throw UnsafeDatabase.refusalError(
             connection,
             List.of(
                 "its connection pool does not take part in Jakarta transactions, so nothing would"
@@ -45,7 +45,7 @@ public final class JtaDatabase {
       }
       return connection;
     } catch (Throwable failure) {
-      Transactions.close(connection, failure);
+      Transactions.closeAfterFailure(connection, failure);
       throw failure;
     }
   }

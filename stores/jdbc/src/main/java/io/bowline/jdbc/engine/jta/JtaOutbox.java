@@ -30,7 +30,7 @@ public final class JtaOutbox implements ManagedTransactions {
   private final JtaDatabase database;
 
   /** The open transactions that have appended. */
-  private final Set<Transaction> watched = ConcurrentHashMap.newKeySet();
+  private final Set<Transaction> watchedTransactions = ConcurrentHashMap.newKeySet();
 
   public JtaOutbox(JtaDatabase database) {
     this.database = database;
@@ -45,10 +45,10 @@ public final class JtaOutbox implements ManagedTransactions {
   @Override
   public void run(Duration silence, Work work) throws Exception {
     if (database.manager.getStatus() == Status.STATUS_NO_TRANSACTION) {
-      new JtaTransactions(database).inNew(work);
+      new JtaTransactions(database).runInNewTransaction(work);
       return;
     }
-    try (Connection connection = current()) {
+    try (Connection connection = openInActiveTransaction()) {
       work.in(connection);
     } catch (Throwable failure) {
       preventCommit(failure);
@@ -63,24 +63,25 @@ public final class JtaOutbox implements ManagedTransactions {
 
   /** Appends in the thread's transaction, and returns the ids. */
   public List<String> append(JdbcOutbox outbox, List<Message> messages) {
-    try (Connection connection = current()) {
+    try (Connection connection = openInActiveTransaction()) {
       List<String> ids = outbox.append(connection, messages);
       if (!ids.isEmpty()) {
-        watch(
+        registerOncePerTransaction(
             new FirstAppend(
                 database.manager.getTransaction(), outbox, messages.get(0), ids.get(0)));
       }
       return ids;
     } catch (SQLException | SystemException failure) {
       preventCommit(failure);
-      throw failed("Appending to", outbox, failure);
+      throw outboxFailure("Appending to", outbox, failure);
     } catch (RuntimeException | Error failure) {
       preventCommit(failure);
       throw failure;
     }
   }
 
-  private static JdbcStoreException failed(String operation, JdbcOutbox outbox, Exception cause) {
+  private static JdbcStoreException outboxFailure(
+      String operation, JdbcOutbox outbox, Exception cause) {
     return new JdbcStoreException(
         "%s outbox %s failed, so the transaction is rolled back: %s"
             .formatted(operation, outbox.name(), cause.getMessage()),
@@ -88,10 +89,10 @@ public final class JtaOutbox implements ManagedTransactions {
         false);
   }
 
-  private Connection current() throws SQLException, SystemException {
+  private Connection openInActiveTransaction() throws SQLException, SystemException {
     int status = database.manager.getStatus();
     if (status == Status.STATUS_ACTIVE) {
-      return database.connection();
+      return database.openEnlistedConnection();
     }
     throw new IllegalStateException(
         "Nothing was written to the outbox, since "
@@ -100,14 +101,14 @@ public final class JtaOutbox implements ManagedTransactions {
                 : "the Jakarta transaction has ended, has timed out or is marked for rollback"));
   }
 
-  private void watch(FirstAppend first) {
-    if (!watched.add(first.transaction)) {
+  private void registerOncePerTransaction(FirstAppend first) {
+    if (!watchedTransactions.add(first.transaction)) {
       return;
     }
     try {
       first.transaction.registerSynchronization(first);
     } catch (RollbackException | SystemException | IllegalStateException tooLate) {
-      watched.remove(first.transaction);
+      watchedTransactions.remove(first.transaction);
       log.debug("A message was appended while its transaction was ending", tooLate);
     }
   }
@@ -134,16 +135,16 @@ public final class JtaOutbox implements ManagedTransactions {
      */
     @Override
     public void beforeCompletion() {
-      try (Connection connection = database.connection()) {
+      try (Connection connection = database.openEnlistedConnection()) {
         outbox.verify(connection, message, id);
       } catch (SQLException failure) {
-        throw failed("Committing messages of", outbox, failure);
+        throw outboxFailure("Committing messages of", outbox, failure);
       }
     }
 
     @Override
     public void afterCompletion(int status) {
-      watched.remove(transaction);
+      watchedTransactions.remove(transaction);
       if (status == Status.STATUS_COMMITTED) {
         outbox.wake();
       }

@@ -24,12 +24,12 @@ public final class JtaTransactions implements ManagedTransactions {
   private static final Logger log = LoggerFactory.getLogger(JtaTransactions.class);
 
   /** The SQL state of a commit whose result is unknown. */
-  private static final String UNKNOWN_RESULT = "08007";
+  private static final String UNKNOWN_RESULT_STATE = "08007";
 
-  private static final int NOT_SET = -1;
+  private static final int TIMEOUT_NOT_SET = -1;
 
   /** The end of the innermost transaction that this thread has begun here. */
-  private static final ThreadLocal<@Nullable Ending> CURRENT = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Ending> CURRENT_ENDING = new ThreadLocal<>();
 
   private final JtaDatabase database;
   private final TransactionManager manager;
@@ -48,7 +48,7 @@ public final class JtaTransactions implements ManagedTransactions {
   public void run(Duration silence, Work work) throws Exception {
     Transaction suspended = manager.suspend();
     try {
-      inNew(connection -> limited(connection, silence, work));
+      runInNewTransaction(connection -> runWithNetworkTimeout(connection, silence, work));
     } finally {
       if (suspended != null) {
         manager.resume(suspended);
@@ -57,19 +57,19 @@ public final class JtaTransactions implements ManagedTransactions {
   }
 
   /** Runs work in a new transaction, on a thread that has none. */
-  void inNew(Work work) throws Exception {
-    Ending outer = CURRENT.get();
+  void runInNewTransaction(Work work) throws Exception {
+    Ending outer = CURRENT_ENDING.get();
     Ending ending = new Ending();
     manager.begin();
     try {
-      CURRENT.set(ending);
-      ending.prepare(work);
+      CURRENT_ENDING.set(ending);
+      ending.runWorkAndRegister(work);
     } catch (Throwable failure) {
-      ending.close();
+      ending.closeConnection();
       rollBack(failure);
       throw failure;
     } finally {
-      CURRENT.set(outer);
+      CURRENT_ENDING.set(outer);
     }
     ending.commit();
   }
@@ -78,35 +78,36 @@ public final class JtaTransactions implements ManagedTransactions {
    * Runs work with a network timeout, and restores the old timeout before the commit, during which
    * the pool takes the connection back.
    */
-  private static void limited(Connection connection, Duration silence, Work work) throws Exception {
-    int usual = limit(connection, Math.toIntExact(silence.toMillis()));
+  private static void runWithNetworkTimeout(
+      Connection connection, Duration networkTimeout, Work work) throws Exception {
+    int usual = swapNetworkTimeout(connection, Math.toIntExact(networkTimeout.toMillis()));
     try {
       work.in(connection);
     } finally {
-      if (usual != NOT_SET) {
-        limit(connection, usual);
+      if (usual != TIMEOUT_NOT_SET) {
+        swapNetworkTimeout(connection, usual);
       }
     }
   }
 
-  private static int limit(Connection connection, int millis) {
+  private static int swapNetworkTimeout(Connection connection, int millis) {
     try {
       int before = connection.getNetworkTimeout();
       connection.setNetworkTimeout(Runnable::run, millis);
       return before;
     } catch (SQLException | RuntimeException | AbstractMethodError impossible) {
       log.trace("The connection is closed, or its driver has no network timeout", impossible);
-      return NOT_SET;
+      return TIMEOUT_NOT_SET;
     }
   }
 
   @Override
   public void beforeCommit(Connection connection, Work check) throws Exception {
-    Ending ending = CURRENT.get();
+    Ending ending = CURRENT_ENDING.get();
     if (ending == null) {
       check.in(connection);
     } else {
-      ending.check = check;
+      ending.beforeCommitCheck = check;
     }
   }
 
@@ -124,11 +125,11 @@ public final class JtaTransactions implements ManagedTransactions {
    */
   private final class Ending implements Synchronization {
     private @Nullable Connection connection;
-    private @Nullable Work check;
-    private @Nullable Exception refusal;
+    private @Nullable Work beforeCommitCheck;
+    private @Nullable Exception checkFailure;
 
-    void prepare(Work work) throws Exception {
-      Connection opened = database.connection();
+    void runWorkAndRegister(Work work) throws Exception {
+      Connection opened = database.openEnlistedConnection();
       connection = opened;
       work.in(opened);
       if (manager.getStatus() != Status.STATUS_ACTIVE) {
@@ -144,14 +145,14 @@ public final class JtaTransactions implements ManagedTransactions {
     @Override
     public void beforeCompletion() {
       try {
-        if (check != null && connection != null) {
-          check.in(connection);
+        if (beforeCommitCheck != null && connection != null) {
+          beforeCommitCheck.in(connection);
         }
       } catch (Exception failure) {
-        refusal = failure;
+        checkFailure = failure;
         database.preventCommit(failure);
       } finally {
-        close();
+        closeConnection();
       }
     }
 
@@ -162,18 +163,18 @@ public final class JtaTransactions implements ManagedTransactions {
       try {
         manager.commit();
       } catch (RollbackException failure) {
-        throw refusal == null ? withDatabaseFailure(failure) : refusal;
+        throw checkFailure == null ? withDatabaseFailure(failure) : checkFailure;
       } catch (HeuristicMixedException | SystemException failure) {
         throw new SQLException(
             "The result of the commit of a Jakarta transaction is unknown",
-            UNKNOWN_RESULT,
+            UNKNOWN_RESULT_STATE,
             failure);
       } finally {
-        close();
+        closeConnection();
       }
     }
 
-    void close() {
+    void closeConnection() {
       try {
         if (connection != null) {
           connection.close();
@@ -189,9 +190,9 @@ public final class JtaTransactions implements ManagedTransactions {
   private static Exception withDatabaseFailure(RollbackException failure) {
     Optional<SQLException> suppressed =
         Arrays.stream(failure.getSuppressed())
-            .flatMap(one -> SqlFailure.in(one).stream())
+            .flatMap(one -> SqlFailure.findSqlException(one).stream())
             .findFirst();
-    if (suppressed.isEmpty() || SqlFailure.in(failure).isPresent()) {
+    if (suppressed.isEmpty() || SqlFailure.findSqlException(failure).isPresent()) {
       return failure;
     }
     SQLException sql = suppressed.get();

@@ -36,15 +36,15 @@ public final class SuspendingSource implements DataSource {
 
   @Override
   public Connection getConnection() throws SQLException {
-    return outside(pool::getConnection);
+    return openOutsideTransaction(pool::getConnection);
   }
 
   @Override
   public Connection getConnection(String user, String password) throws SQLException {
-    return outside(() -> pool.getConnection(user, password));
+    return openOutsideTransaction(() -> pool.getConnection(user, password));
   }
 
-  private Connection outside(Opening opening) throws SQLException {
+  private Connection openOutsideTransaction(Opening opening) throws SQLException {
     Transaction suspended;
     try {
       suspended = manager.suspend();
@@ -55,14 +55,14 @@ public final class SuspendingSource implements DataSource {
       return opening.open();
     }
     try {
-      return resuming(opening.open(), suspended);
+      return withResumeOnClose(opening.open(), suspended);
     } catch (Throwable failure) {
-      resume(suspended);
+      resumeTransaction(suspended);
       throw failure;
     }
   }
 
-  private Connection resuming(Connection connection, Transaction suspended) {
+  private Connection withResumeOnClose(Connection connection, Transaction suspended) {
     AtomicBoolean closed = new AtomicBoolean();
     InvocationHandler calls =
         (proxy, method, args) -> {
@@ -74,7 +74,7 @@ public final class SuspendingSource implements DataSource {
             throw Objects.requireNonNullElse(failure.getCause(), failure);
           } finally {
             if (method.getName().equals("close") && !closed.getAndSet(true)) {
-              resume(suspended);
+              resumeTransaction(suspended);
             }
           }
         };
@@ -82,7 +82,7 @@ public final class SuspendingSource implements DataSource {
     return (Connection) Proxy.newProxyInstance(loader, new Class<?>[] {Connection.class}, calls);
   }
 
-  private void resume(Transaction suspended) throws SQLException {
+  private void resumeTransaction(Transaction suspended) throws SQLException {
     try {
       manager.resume(suspended);
     } catch (SystemException | InvalidTransactionException failure) {

@@ -12,33 +12,33 @@ import java.time.Duration;
  */
 public final class LeaseOwner {
   /** The width of the column that stores the owner. */
-  private static final int MOST = 64;
+  private static final int MAX_STORED_CHARS = 64;
 
-  private static final long UNKNOWN = Long.MAX_VALUE;
+  private static final long UNKNOWN_LENGTH = Long.MAX_VALUE;
 
   private LeaseOwner() {}
 
-  public static String stored(String owner, Duration length) {
+  public static String formatWithLength(String owner, Duration length) {
     String whole = owner + "/" + length.toMillis();
-    return whole.length() <= MOST ? whole : owner;
+    return whole.length() <= MAX_STORED_CHARS ? whole : owner;
   }
 
-  public static boolean isOf(String stored, String owner) {
+  public static boolean isOwnedBy(String stored, String owner) {
     return stored.equals(owner) || stored.startsWith(owner + "/");
   }
 
   /** The latest possible end of a lease with this stored end, in milliseconds as {@code now}. */
-  public static long end(String stored, long end, long now) {
-    long length = length(stored);
-    return length == UNKNOWN ? end : Math.min(end, now + length);
+  public static long latestEndMillis(String stored, long end, long now) {
+    long length = parseLengthMillis(stored);
+    return length == UNKNOWN_LENGTH ? end : Math.min(end, now + length);
   }
 
-  private static long length(String stored) {
+  private static long parseLengthMillis(String stored) {
     int slash = stored.lastIndexOf('/');
     try {
-      return slash < 0 ? UNKNOWN : Long.parseLong(stored.substring(slash + 1));
+      return slash < 0 ? UNKNOWN_LENGTH : Long.parseLong(stored.substring(slash + 1));
     } catch (NumberFormatException noLength) {
-      return UNKNOWN;
+      return UNKNOWN_LENGTH;
     }
   }
 }

@@ -11,33 +11,33 @@ import java.util.Optional;
 
 /** The rows of one name in the table of worker leases, in one transaction. */
 public final class LeaseRows {
-  private static final String WHERE = " where name = ? and worker = ?";
-  private static final String INSERT =
+  private static final String WHERE_WORKER = " where name = ? and worker = ?";
+  private static final String INSERT_LEASE =
       "insert into bowline_worker_lease (name, worker, owner, free_at, used_up_to)"
           + " values (?, ?, ?, ?, ?)";
-  private static final String READ =
+  private static final String SELECT_RANGE =
       "select worker, owner, free_at, used_up_to from bowline_worker_lease"
           + " where name = ? and worker between ? and ? order by free_at, worker";
-  private static final String TAKE =
+  private static final String TAKE_OVER_LEASE =
       "update bowline_worker_lease set owner = ?, free_at = ?, used_up_to = ?"
-          + WHERE
+          + WHERE_WORKER
           + " and free_at = ?";
-  private static final String RENEW =
+  private static final String RENEW_LEASE =
       "update bowline_worker_lease set free_at = ?,"
           + " used_up_to = case when used_up_to > ? then used_up_to else ? end"
-          + WHERE;
-  private static final String GIVE_BACK =
-      "update bowline_worker_lease set owner = ?, free_at = ?, used_up_to = ?" + WHERE;
-  private static final String HOLD =
-      "select owner from bowline_worker_lease" + WHERE + " for update";
-  private static final String SHORTEN =
-      "update bowline_worker_lease set free_at = ?" + WHERE + " and free_at = ?";
+          + WHERE_WORKER;
+  private static final String RELEASE_LEASE =
+      "update bowline_worker_lease set owner = ?, free_at = ?, used_up_to = ?" + WHERE_WORKER;
+  private static final String LOCK_WORKER_ROW =
+      "select owner from bowline_worker_lease" + WHERE_WORKER + " for update";
+  private static final String SHORTEN_LEASE =
+      "update bowline_worker_lease set free_at = ?" + WHERE_WORKER + " and free_at = ?";
 
   /**
    * The row that is locked by each transaction which takes an id, so that they run one after
    * another.
    */
-  private static final int LOCKED = -1;
+  private static final int MUTEX_WORKER_ID = -1;
 
   private final Transaction transaction;
   private final String name;
@@ -47,102 +47,112 @@ public final class LeaseRows {
     this.name = name;
   }
 
-  private record Row(int worker, String owner, long freeAt, long usedUpTo) {
+  private record Row(int worker, String owner, long freeAtMillis, long usedUpTo) {
     boolean isFree(long now, long from) {
-      return freeAt <= now && usedUpTo < from;
+      return freeAtMillis <= now && usedUpTo < from;
     }
   }
 
   /** Takes the worker id that has been free the longest, or one that was never taken. */
-  public Optional<WorkerLease> take(WorkerRange range, String owner, LeaseTerms terms)
+  public Optional<WorkerLease> acquireWorkerId(WorkerRange range, String owner, LeaseTerms terms)
       throws SQLException {
-    lock();
-    long now = transaction.now();
-    List<Row> rows = read(range);
+    lockMutexRow();
+    long now = transaction.queryNowMillis();
+    List<Row> rows = readRows(range);
     for (Row row : rows) {
       // Only the row's last owner can have changed it since the read, and then keeps the worker
       // id.
-      if (row.isFree(now, terms.from()) && take(row, owner, now, terms)) {
+      if (row.isFree(now, terms.from()) && tryTakeOver(row, owner, now, terms)) {
         return Optional.of(new WorkerLease(row.worker, owner));
       }
-      shorten(row, now);
+      shortenOverlongLease(row, now);
     }
     for (int worker = range.first(); worker <= range.last(); worker++) {
       int candidate = worker;
       if (rows.stream().noneMatch(row -> row.worker == candidate)) {
-        insert(worker, stored(owner, terms), freeAt(now, terms), terms.upTo());
+        insertLease(worker, formatOwner(owner, terms), freeAtMillis(now, terms), terms.upTo());
         return Optional.of(new WorkerLease(worker, owner));
       }
     }
     return Optional.empty();
   }
 
-  private static long freeAt(long now, LeaseTerms terms) {
+  private static long freeAtMillis(long now, LeaseTerms terms) {
     return now + terms.length().plus(terms.coolDown()).toMillis();
   }
 
-  private static String stored(String owner, LeaseTerms terms) {
-    return LeaseOwner.stored(owner, terms.length().plus(terms.coolDown()));
+  private static String formatOwner(String owner, LeaseTerms terms) {
+    return LeaseOwner.formatWithLength(owner, terms.length().plus(terms.coolDown()));
   }
 
-  private void lock() throws SQLException {
-    if (held(LOCKED).isEmpty()) {
-      insert(LOCKED, "", 0, 0);
+  private void lockMutexRow() throws SQLException {
+    if (lockAndReadOwner(MUTEX_WORKER_ID).isEmpty()) {
+      insertLease(MUTEX_WORKER_ID, "", 0, 0);
     }
   }
 
   /** Locks the row of a worker id until the commit, and returns its owner. */
-  private Optional<String> held(int worker) throws SQLException {
-    return transaction.first(HOLD, row -> row.getString(1), name, worker);
+  private Optional<String> lockAndReadOwner(int worker) throws SQLException {
+    return transaction.queryFirst(LOCK_WORKER_ROW, row -> row.getString(1), name, worker);
   }
 
-  private boolean isHeld(WorkerLease lease) throws SQLException {
-    return held(lease.worker()).filter(owner -> LeaseOwner.isOf(owner, lease.owner())).isPresent();
+  private boolean lockAndCheckOwner(WorkerLease lease) throws SQLException {
+    return lockAndReadOwner(lease.worker())
+        .filter(owner -> LeaseOwner.isOwnedBy(owner, lease.owner()))
+        .isPresent();
   }
 
-  private void shorten(Row row, long now) throws SQLException {
-    long latest = LeaseOwner.end(row.owner, row.freeAt, now);
-    if (latest < row.freeAt) {
-      transaction.update(SHORTEN, latest, name, row.worker, row.freeAt);
+  private void shortenOverlongLease(Row row, long now) throws SQLException {
+    long latest = LeaseOwner.latestEndMillis(row.owner, row.freeAtMillis, now);
+    if (latest < row.freeAtMillis) {
+      transaction.update(SHORTEN_LEASE, latest, name, row.worker, row.freeAtMillis);
     }
   }
 
-  private void insert(int worker, String owner, long freeAt, long usedUpTo) throws SQLException {
-    transaction.update(INSERT, name, worker, owner, freeAt, usedUpTo);
+  private void insertLease(int worker, String owner, long freeAt, long usedUpTo)
+      throws SQLException {
+    transaction.update(INSERT_LEASE, name, worker, owner, freeAt, usedUpTo);
   }
 
-  private List<Row> read(WorkerRange range) throws SQLException {
-    return transaction.list(
-        READ,
+  private List<Row> readRows(WorkerRange range) throws SQLException {
+    return transaction.queryList(
+        SELECT_RANGE,
         row -> new Row(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4)),
         name,
         range.first(),
         range.last());
   }
 
-  private boolean take(Row row, String owner, long now, LeaseTerms terms) throws SQLException {
+  private boolean tryTakeOver(Row row, String owner, long now, LeaseTerms terms)
+      throws SQLException {
     long usedUpTo = Math.max(row.usedUpTo, terms.upTo());
-    long freeAt = freeAt(now, terms);
+    long freeAt = freeAtMillis(now, terms);
     return transaction.update(
-            TAKE, stored(owner, terms), freeAt, usedUpTo, name, row.worker, row.freeAt)
+            TAKE_OVER_LEASE,
+            formatOwner(owner, terms),
+            freeAt,
+            usedUpTo,
+            name,
+            row.worker,
+            row.freeAtMillis)
         == 1;
   }
 
   public boolean renew(WorkerLease lease, LeaseTerms terms) throws SQLException {
-    if (!isHeld(lease)) {
+    if (!lockAndCheckOwner(lease)) {
       return false;
     }
-    long freeAt = freeAt(transaction.now(), terms);
-    transaction.update(RENEW, freeAt, terms.upTo(), terms.upTo(), name, lease.worker());
+    long freeAt = freeAtMillis(transaction.queryNowMillis(), terms);
+    transaction.update(RENEW_LEASE, freeAt, terms.upTo(), terms.upTo(), name, lease.worker());
     return true;
   }
 
-  public void giveBack(WorkerLease lease, LeaseTerms terms) throws SQLException {
-    if (!isHeld(lease)) {
+  public void release(WorkerLease lease, LeaseTerms terms) throws SQLException {
+    if (!lockAndCheckOwner(lease)) {
       return;
     }
-    long freeAt = transaction.now() + terms.coolDown().toMillis();
-    String none = LeaseOwner.stored("", terms.coolDown());
-    transaction.update(GIVE_BACK, none, freeAt, terms.upTo(), name, lease.worker());
+    long freeAt = transaction.queryNowMillis() + terms.coolDown().toMillis();
+    String none = LeaseOwner.formatWithLength("", terms.coolDown());
+    transaction.update(RELEASE_LEASE, none, freeAt, terms.upTo(), name, lease.worker());
   }
 }

@@ -28,14 +28,14 @@ import org.jspecify.annotations.Nullable;
 public final class PlacementRows implements PlacementStore {
   private static final Table TABLE =
       new Table("bowline_gap_chain", "lane_key, chain_key, source, epoch, state, saved_at");
-  private static final String SOURCE = "bowline-placement";
+  private static final String PLACEMENT_SOURCE = "bowline-placement";
 
-  private static final String SELECT = "select state from bowline_gap_chain where ";
-  private static final String OF_OWNER = SELECT + "lane_key = ?";
-  private static final String LOCK = OF_OWNER + " and chain_key = ? for update";
+  private static final String SELECT_STATE_WHERE = "select state from bowline_gap_chain where ";
+  private static final String SELECT_BY_OWNER = SELECT_STATE_WHERE + "lane_key = ?";
+  private static final String LOCK_PLACEMENT = SELECT_BY_OWNER + " and chain_key = ? for update";
 
   /** Selects all placements by their negative epoch, which no producer has. */
-  private static final String ALL = SELECT + "epoch = -1 and source = ?";
+  private static final String SELECT_ALL = SELECT_STATE_WHERE + "epoch = -1 and source = ?";
 
   private static final String INSERT =
       "insert into bowline_gap_chain ("
@@ -44,10 +44,10 @@ public final class PlacementRows implements PlacementStore {
   private static final String UPDATE =
       "update bowline_gap_chain set state = ?, saved_at = current_timestamp where lane_key = ? and"
           + " chain_key = ?";
-  private static final String RELAYS =
+  private static final String COUNT_LIVE_RELAYS =
       "select l.outbox, (select count(*) from bowline_outbox_relay r where r.outbox = l.outbox"
           + " and r.alive_until > ?) from bowline_outbox_lane l where l.lane = 0";
-  private static final String LARGE =
+  private static final String SELECT_LARGE_MESSAGES =
       "select message_id from bowline_outbox where outbox = ? and lane >= 0 and topic = ? and"
           + " octet_length(message) > ?";
 
@@ -55,7 +55,7 @@ public final class PlacementRows implements PlacementStore {
    * The queries for the topics of an outbox, in the order in which a message passes the tables, so
    * that no topic is missed.
    */
-  private static final List<String> TOPICS =
+  private static final List<String> TOPIC_QUERIES =
       List.of(
           "select distinct topic from bowline_outbox_scheduled where outbox = ?",
           "select distinct topic from bowline_outbox where outbox = ?");
@@ -70,35 +70,36 @@ public final class PlacementRows implements PlacementStore {
 
   @Override
   public List<Placement> read(Placement.Owner owner) {
-    return run(
+    return runExplainingDenial(
         "Reading the broker of " + owner,
-        t -> t.list(OF_OWNER, PlacementRows::placement, key(owner)));
+        t -> t.queryList(SELECT_BY_OWNER, PlacementRows::readPlacement, ownerKey(owner)));
   }
 
   @Override
-  public List<Placement> all() {
-    return run(
-        "Reading the brokers of all topics", t -> t.list(ALL, PlacementRows::placement, SOURCE));
+  public List<Placement> readAll() {
+    return runExplainingDenial(
+        "Reading the brokers of all topics",
+        t -> t.queryList(SELECT_ALL, PlacementRows::readPlacement, PLACEMENT_SOURCE));
   }
 
   @Override
   public boolean replace(@Nullable Placement expected, Placement next) {
-    byte[] owner = key(next.owner());
+    byte[] owner = ownerKey(next.owner());
     byte[] topic = RowKey.of(next.topic());
     byte[] state = PlacementCodec.write(next);
-    return run(
+    return runExplainingDenial(
         "Recording the broker of " + next.owner(),
         transaction -> {
-          transaction.commitToDisk();
+          transaction.requireDurableCommit();
           Optional<Placement> found =
-              transaction.first(LOCK, PlacementRows::placement, owner, topic);
+              transaction.queryFirst(LOCK_PLACEMENT, PlacementRows::readPlacement, owner, topic);
           if (!found.equals(Optional.ofNullable(expected))) {
             return false;
           }
           if (expected == null) {
             // If another transaction inserts the placement at the same time, this transaction
             // is repeated.
-            transaction.update(INSERT, owner, topic, SOURCE, state);
+            transaction.update(INSERT, owner, topic, PLACEMENT_SOURCE, state);
           } else {
             transaction.update(UPDATE, state, owner, topic);
           }
@@ -107,10 +108,14 @@ public final class PlacementRows implements PlacementStore {
   }
 
   @Override
-  public Map<String, Long> relays() {
-    return unlessMissing(
+  public Map<String, Long> countRelaysByOutbox() {
+    return queryIfTableExists(
             "Counting the relays of outboxes",
-            t -> t.list(RELAYS, row -> Map.entry(row.getString(1), row.getLong(2)), t.now()))
+            t ->
+                t.queryList(
+                    COUNT_LIVE_RELAYS,
+                    row -> Map.entry(row.getString(1), row.getLong(2)),
+                    t.queryNowMillis()))
         .stream()
         .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
@@ -118,21 +123,21 @@ public final class PlacementRows implements PlacementStore {
   @Override
   public Set<String> topics(String outbox) {
     Set<String> topics = new TreeSet<>();
-    for (String query : TOPICS) {
+    for (String query : TOPIC_QUERIES) {
       topics.addAll(
-          unlessMissing(
+          queryIfTableExists(
               "Listing the topics in outbox " + outbox,
-              t -> t.list(query, row -> row.getString(1), outbox)));
+              t -> t.queryList(query, row -> row.getString(1), outbox)));
     }
     return topics;
   }
 
   /** A database need not have the tables of features that it does not use. */
-  private <T> List<T> unlessMissing(String what, Transactions.Work<List<T>> query) {
+  private <T> List<T> queryIfTableExists(String what, Transactions.Work<List<T>> query) {
     try {
       return transactions.run(what, query);
     } catch (JdbcStoreException failure) {
-      if (SqlFailure.in(failure).filter(SqlFailure::isMissingTable).isPresent()) {
+      if (SqlFailure.findSqlException(failure).filter(SqlFailure::isMissingTable).isPresent()) {
         return List.of();
       }
       throw failure;
@@ -140,19 +145,27 @@ public final class PlacementRows implements PlacementStore {
   }
 
   @Override
-  public Optional<String> largerThan(String outbox, String topic, long bytes) {
+  public Optional<String> findMessageLargerThan(String outbox, String topic, long bytes) {
     return transactions.run(
         "Checking the sizes in outbox " + outbox,
         t ->
-            t.limit(LARGE, row -> row.getString(1), outbox, RowKey.shown(topic), bytes, 1).stream()
+            t
+                .queryWithLimit(
+                    SELECT_LARGE_MESSAGES,
+                    row -> row.getString(1),
+                    outbox,
+                    RowKey.truncateName(topic),
+                    bytes,
+                    1)
+                .stream()
                 .findFirst());
   }
 
-  private <T> T run(String what, Transactions.Work<T> work) {
+  private <T> T runExplainingDenial(String what, Transactions.Work<T> work) {
     try {
       return transactions.run(what, work);
     } catch (JdbcStoreException failure) {
-      if (SqlFailure.in(failure).filter(SqlFailure::isDenied).isEmpty()) {
+      if (SqlFailure.findSqlException(failure).filter(SqlFailure::isAccessDenied).isEmpty()) {
         throw failure;
       }
       String advice = "grant select, insert and update on it";
@@ -161,12 +174,15 @@ public final class PlacementRows implements PlacementStore {
     }
   }
 
-  private static byte[] key(Placement.Owner owner) {
+  private static byte[] ownerKey(Placement.Owner owner) {
     return RowKey.of(
-        SOURCE, owner.isOutbox() ? "outbox" : "group", owner.name(), owner.topic().orElse(""));
+        PLACEMENT_SOURCE,
+        owner.isOutbox() ? "outbox" : "group",
+        owner.name(),
+        owner.topic().orElse(""));
   }
 
-  private static Placement placement(ResultSet row) throws SQLException {
+  private static Placement readPlacement(ResultSet row) throws SQLException {
     return PlacementCodec.read(row.getBytes(1));
   }
 

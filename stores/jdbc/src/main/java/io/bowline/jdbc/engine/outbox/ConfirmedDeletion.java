@@ -18,9 +18,9 @@ import java.util.Set;
 /** Deletes the rows of confirmed messages, and keeps copies if configured, in one transaction. */
 public final class ConfirmedDeletion {
   /** The most rows of one statement with arrays, which must end within its time limit. */
-  private static final int AT_ONCE = 2_000;
+  private static final int MAX_ROWS_PER_STATEMENT = 2_000;
 
-  private static final String HELD =
+  private static final String SELECT_MESSAGE_IDS =
       "select id, outbox, message_id from bowline_outbox where id in (%s) order by id";
 
   /**
@@ -28,20 +28,20 @@ public final class ConfirmedDeletion {
    * PostgreSQL may scan the whole lane index for each id. Only {@code order by} makes it prefer the
    * primary key, and only a subquery can have that clause.
    */
-  static final String IF_UNCHANGED =
+  static final String DELETE_IF_UNCHANGED =
       "delete from bowline_outbox where ctid = any (array(select ctid from bowline_outbox"
           + " where id = any (cast(? as bigint[])) order by id)) and "
-          + RowIdentities.CONTAIN_ROW
+          + RowIdentities.CONTAINS_ROW_CONDITION
           + " is true and outbox is not distinct from ?";
 
   private final Transaction transaction;
   private final String outbox;
-  private final boolean kept;
+  private final boolean keepsCopies;
 
-  public ConfirmedDeletion(Transaction transaction, String outbox, boolean kept) {
+  public ConfirmedDeletion(Transaction transaction, String outbox, boolean keepsCopies) {
     this.transaction = transaction;
     this.outbox = outbox;
-    this.kept = kept;
+    this.keepsCopies = keepsCopies;
   }
 
   /**
@@ -51,9 +51,9 @@ public final class ConfirmedDeletion {
    */
   public Set<LaneLease> deleteByIds(Map<LaneLease, List<Long>> confirmed) throws SQLException {
     Set<LaneLease> held = new OutboxLanes(transaction, outbox).lockHeld(confirmed.keySet());
-    delete(
+    deleteRows(
         held.stream().flatMap(lease -> confirmed.getOrDefault(lease, List.of()).stream()).toList());
-    return without(confirmed.keySet(), held);
+    return lostLeases(confirmed.keySet(), held);
   }
 
   /**
@@ -67,16 +67,16 @@ public final class ConfirmedDeletion {
     Map<Long, String> messages = new HashMap<>();
     held.forEach(lease -> messages.putAll(confirmed.get(lease)));
     boolean byColumn =
-        transaction.dialect().hasArrays()
+        transaction.dialect().supportsArrays()
             && messages.values().stream().allMatch(RowIdentities::fitsColumn);
     // A remaining row may hold its message although column message_id differs, as after an edit.
     if (!byColumn || deleteByArrays(messages) < messages.size()) {
-      delete(findUnchanged(messages));
+      deleteRows(findUnchanged(messages));
     }
-    return without(confirmed.keySet(), held);
+    return lostLeases(confirmed.keySet(), held);
   }
 
-  private static Set<LaneLease> without(Set<LaneLease> all, Set<LaneLease> held) {
+  private static Set<LaneLease> lostLeases(Set<LaneLease> all, Set<LaneLease> held) {
     Set<LaneLease> lost = new HashSet<>(all);
     lost.removeAll(held);
     return lost;
@@ -84,9 +84,13 @@ public final class ConfirmedDeletion {
 
   /** Deletes unchanged rows, and copies them if configured, in one statement. Returns how many. */
   private int deleteByArrays(Map<Long, String> messages) throws SQLException {
-    String sql = kept ? SentRows.withCopy(transaction.dialect(), IF_UNCHANGED) : IF_UNCHANGED;
+    String sql =
+        keepsCopies
+            ? SentRows.deleteAndCopySql(transaction.dialect(), DELETE_IF_UNCHANGED)
+            : DELETE_IF_UNCHANGED;
     int deleted = 0;
-    for (List<Long> some : IdList.parts(messages.keySet().stream().sorted().toList(), AT_ONCE)) {
+    for (List<Long> some :
+        IdList.partition(messages.keySet().stream().sorted().toList(), MAX_ROWS_PER_STATEMENT)) {
       long[] rows = some.stream().mapToLong(Long::longValue).toArray();
       String[] ids = some.stream().map(messages::get).toArray(String[]::new);
       deleted += transaction.update(sql, rows, rows, ids, outbox);
@@ -94,8 +98,8 @@ public final class ConfirmedDeletion {
     return deleted;
   }
 
-  private void delete(List<Long> ids) throws SQLException {
-    if (kept && !ids.isEmpty()) {
+  private void deleteRows(List<Long> ids) throws SQLException {
+    if (keepsCopies && !ids.isEmpty()) {
       new SentRows(transaction, outbox).copyFromOutbox(ids);
     }
     transaction
@@ -106,7 +110,9 @@ public final class ConfirmedDeletion {
   /** The ids of the rows that still hold the given messages, which are message ids by row id. */
   List<Long> findUnchanged(Map<Long, String> messages) throws SQLException {
     List<Long> same = new ArrayList<>();
-    for (Held row : IdList.list(transaction, HELD, Held::of, List.copyOf(messages.keySet()))) {
+    for (Held row :
+        IdList.queryInParts(
+            transaction, SELECT_MESSAGE_IDS, Held::fromRow, List.copyOf(messages.keySet()))) {
       String messageId = Objects.requireNonNull(messages.get(row.id));
       // The outbox name is compared here, not in SQL, so that the query uses the primary key.
       if (row.outbox.equals(outbox)
@@ -119,13 +125,13 @@ public final class ConfirmedDeletion {
 
   /** Whether a row holds this message. Decodes it, since {@code message_id} may be truncated. */
   private boolean hasMessage(long id, String messageId) throws SQLException {
-    StoredRow stored = StoredRow.fetch(transaction, List.of(id)).get(id);
+    StoredRow stored = StoredRow.fetchByIds(transaction, List.of(id)).get(id);
     OutboxRow row = stored == null ? null : stored.row();
     return row != null && row.message().id().orElseThrow().equals(messageId);
   }
 
   private record Held(long id, String outbox, String messageId) {
-    static Held of(ResultSet row) throws SQLException {
+    static Held fromRow(ResultSet row) throws SQLException {
       return new Held(row.getLong(1), row.getString(2), row.getString(3));
     }
   }

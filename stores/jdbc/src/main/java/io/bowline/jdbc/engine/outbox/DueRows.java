@@ -25,16 +25,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class DueRows {
   /** Selects rows that were due strictly before now, since a database may round its time up. */
-  private static final String ALL_DUE =
+  private static final String SELECT_DUE =
       "select message_key, id, due_at, line_key, message_size from bowline_outbox_scheduled"
           + " where outbox = ? and due_at < ?";
 
-  static final String DUE =
-      ALL_DUE + " and due_at >= ? and (due_at > ? or id > ?)" + ScheduledRows.IN_ORDER;
-  private static final String LOCK =
+  static final String SELECT_DUE_AFTER =
+      SELECT_DUE + " and due_at >= ? and (due_at > ? or id > ?)" + ScheduledRows.ORDER_BY_DUE_TIME;
+  private static final String LOCK_ROWS =
       "select id, due_at, message from bowline_outbox_scheduled where message_key in (%s)"
           + " for update skip locked";
-  private static final String COPY =
+  private static final String COPY_TO_OUTBOX =
       "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name, message_id,"
           + " message, appended_at) select outbox, lane, line_key, 0, topic, key_name, message_id,"
           + " message, %s from bowline_outbox_scheduled where message_key = ?";
@@ -53,19 +53,19 @@ final class DueRows {
   }
 
   /** The place of a row in the order of release. */
-  record Position(long due, long id) {
+  record Position(long dueMillis, long id) {
     static final Position START = new Position(Long.MIN_VALUE, 0);
   }
 
   /**
    * A row that was due when it was read.
    *
-   * @param row its primary key
+   * @param rowKey its primary key
    * @param keyDigest identifies the key of its message
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Due(byte[] row, Position position, ByteBuffer keyDigest, int size) {
-    static Due of(ResultSet row) throws SQLException {
+  record Due(byte[] rowKey, Position position, ByteBuffer keyDigest, int sizeBytes) {
+    static Due fromRow(ResultSet row) throws SQLException {
       return new Due(
           row.getBytes(1),
           new Position(row.getLong(3), row.getLong(2)),
@@ -77,9 +77,10 @@ final class DueRows {
   /**
    * The result of releasing due rows.
    *
-   * @param busy the rows that stayed because the counters of their keys were locked or missing
+   * @param blockedRowsByKey the rows that stayed because the counters of their keys were locked or
+   *     missing
    */
-  record Released(int count, Map<SequenceKey, List<Due>> busy) {}
+  record Released(int count, Map<SequenceKey, List<Due>> blockedRowsByKey) {}
 
   /**
    * A row that this transaction has locked.
@@ -89,34 +90,44 @@ final class DueRows {
   private record Locked(Due due, @Nullable Message message) {}
 
   /** The next due rows, without their messages. */
-  List<Due> after(Position last, int most) throws SQLException {
-    transaction.useIndexes();
-    return transaction.limit(
-        DUE, Due::of, outbox, transaction.now(), last.due, last.due, last.id, most);
+  List<Due> readAfter(Position last, int maxRows) throws SQLException {
+    transaction.forceIndexes();
+    return transaction.queryWithLimit(
+        SELECT_DUE_AFTER,
+        Due::fromRow,
+        outbox,
+        transaction.queryNowMillis(),
+        last.dueMillis,
+        last.dueMillis,
+        last.id,
+        maxRows);
   }
 
   /** The first due rows of all other topics. The query scans the due rows of the given topics. */
-  List<Due> readExceptTopics(List<String> topics, int most) throws SQLException {
-    List<Object> values = new ArrayList<>(List.of(outbox, transaction.now()));
+  List<Due> readExceptTopics(List<String> topics, int maxRows) throws SQLException {
+    List<Object> values = new ArrayList<>(List.of(outbox, transaction.queryNowMillis()));
     values.addAll(topics);
-    values.add(most);
-    String query = ALL_DUE + " and topic <> ?".repeat(topics.size()) + ScheduledRows.IN_ORDER;
-    return transaction.limit(query, Due::of, values.toArray());
+    values.add(maxRows);
+    String query =
+        SELECT_DUE + " and topic <> ?".repeat(topics.size()) + ScheduledRows.ORDER_BY_DUE_TIME;
+    return transaction.queryWithLimit(query, Due::fromRow, values.toArray());
   }
 
   /** Releases the given rows, except those that another transaction has locked. */
-  Released release(List<Due> due) throws SQLException {
-    transaction.useIndexes();
-    transaction.commitToDisk(); // after a crash, a sent message must not be cancellable again
-    return move(lockRows(due));
+  Released releaseUnlocked(List<Due> due) throws SQLException {
+    transaction.forceIndexes();
+    transaction
+        .requireDurableCommit(); // after a crash, a sent message must not be cancellable again
+    return moveToOutbox(lockRows(due));
   }
 
   /** Waits for the counter of a key, and then releases these rows of the key. */
-  Released release(String ofSource, SequenceKey key, List<Due> due) throws SQLException {
-    transaction.useIndexes();
-    transaction.commitToDisk();
-    KeySequenceRows.lock(transaction, ofSource, key);
-    return move(lockRows(due));
+  Released awaitCounterAndRelease(String ofSource, SequenceKey key, List<Due> due)
+      throws SQLException {
+    transaction.forceIndexes();
+    transaction.requireDurableCommit();
+    KeySequenceRows.lockCounter(transaction, ofSource, key);
+    return moveToOutbox(lockRows(due));
   }
 
   /**
@@ -126,18 +137,18 @@ final class DueRows {
    */
   private List<Locked> lockRows(List<Due> due) throws SQLException {
     Map<Position, byte[]> free = new HashMap<>();
-    IdList.list(
+    IdList.queryInParts(
             transaction,
-            LOCK,
+            LOCK_ROWS,
             row -> Map.entry(new Position(row.getLong(2), row.getLong(1)), row.getBytes(3)),
-            due.stream().map(Due::row).toList())
+            due.stream().map(Due::rowKey).toList())
         .forEach(row -> free.put(row.getKey(), row.getValue()));
     List<Locked> locked = new ArrayList<>();
     Set<ByteBuffer> begun = new HashSet<>();
     Set<ByteBuffer> ended = new HashSet<>();
     for (Due one : due) {
       byte[] encoded = ended.contains(one.keyDigest) ? null : free.get(one.position);
-      Message message = encoded == null ? null : decoded(encoded);
+      Message message = encoded == null ? null : decodeOrNull(encoded);
       boolean first = begun.add(one.keyDigest);
       if (message != null || (encoded != null && first)) {
         locked.add(new Locked(one, message));
@@ -149,7 +160,7 @@ final class DueRows {
     return locked;
   }
 
-  private static @Nullable Message decoded(byte[] encoded) {
+  private static @Nullable Message decodeOrNull(byte[] encoded) {
     try {
       return OutboxCodec.decode(encoded);
     } catch (IllegalStateException | IllegalArgumentException unreadable) {
@@ -157,7 +168,7 @@ final class DueRows {
     }
   }
 
-  private Released move(List<Locked> locked) throws SQLException {
+  private Released moveToOutbox(List<Locked> locked) throws SQLException {
     Map<SequenceKey, List<Due>> busy = lockFreeCounters(locked);
     Set<Position> staying = new HashSet<>();
     busy.values().forEach(rows -> rows.forEach(one -> staying.add(one.position)));
@@ -166,14 +177,15 @@ final class DueRows {
     List<Message> messages = new ArrayList<>();
     for (Locked one : moved) {
       if (one.message == null) {
-        transaction.update(COPY.formatted(transaction.dialect().millis()), one.due.row);
+        transaction.update(
+            COPY_TO_OUTBOX.formatted(transaction.dialect().nowMillisSql()), one.due.rowKey);
       } else {
         messages.add(one.message);
       }
     }
     new OutboxAppend(transaction, outbox).append(messages, source);
     // Deleted one by one: for a list, MariaDB may scan the table and wait for other rows' locks.
-    transaction.batch(ScheduledRows.DELETE, moved, one -> List.of(one.due.row));
+    transaction.executeBatch(ScheduledRows.DELETE, moved, one -> List.of(one.due.rowKey));
     return new Released(moved.size(), busy);
   }
 
@@ -189,7 +201,7 @@ final class DueRows {
         byKey.computeIfAbsent(key, first -> new ArrayList<>()).add(one.due);
       }
     }
-    byKey.keySet().removeAll(KeySequenceRows.lockFree(transaction, source, byKey.keySet()));
+    byKey.keySet().removeAll(KeySequenceRows.tryLockCounters(transaction, source, byKey.keySet()));
     return byKey;
   }
 }

@@ -29,41 +29,41 @@ import java.util.UUID;
  */
 public final class IdleKeys implements Purge.Task {
   /** The longest time between two passes: 10 min. */
-  private static final Duration LONGEST_PAUSE = Duration.ofMinutes(10);
+  private static final Duration MAX_PASS_INTERVAL = Duration.ofMinutes(10);
 
   private static final int READS_PER_IDLE_TIME = 10;
   private static final String TABLE = "bowline_key_sequence";
-  private static final byte[] START = {};
-  private static final String RELAYS =
+  private static final byte[] START_OF_TABLE = {};
+  private static final String COUNT_LIVE_RELAYS =
       "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ?";
 
   /** Finds parked keys, which keep their sequences: unparking may assign new numbers. */
-  private static final String PARKED =
+  private static final String SELECT_PARKED_KEYS =
       "select line_key from bowline_outbox_parked where outbox = ? and line_key in (%s)";
 
   private final Transactions transactions;
   private final String outbox;
   private final String source;
   private final Map<String, Duration> idleByTopic;
-  private final Duration shortest;
-  private final Duration pause;
-  private byte[] position = RowKey.of(UUID.randomUUID());
+  private final Duration shortestIdleTime;
+  private final Duration passInterval;
+  private byte[] lastReadKey = RowKey.of(UUID.randomUUID());
 
   /** The fraction of the primary key's hash range that the current pass has still to read. */
-  private double unread;
+  private double unreadFraction;
 
-  private long passBegun;
+  private long passStartNanos;
 
-  private record Row(byte[] key, String topic, String name, Duration unused) {
+  private record Row(byte[] rowKey, String topic, String keyName, Duration idleTime) {
     byte[] keyDigest() {
-      return OutboxMessages.keyDigest(topic, name);
+      return OutboxMessages.keyDigest(topic, keyName);
     }
   }
 
   /**
-   * @param last the last key that was read, or {@link #START} at the end of the table
+   * @param lastKey the last key that was read, or {@link #START_OF_TABLE} at the end of the table
    */
-  private record Page(byte[] last, int deleted) {}
+  private record Page(byte[] lastKey, int deletedCount) {}
 
   IdleKeys(
       Transactions transactions, String outbox, String source, Map<String, Duration> idleByTopic) {
@@ -71,77 +71,90 @@ public final class IdleKeys implements Purge.Task {
     this.outbox = outbox;
     this.source = source;
     this.idleByTopic = idleByTopic;
-    this.shortest = Collections.min(idleByTopic.values());
-    this.pause = shortest.compareTo(LONGEST_PAUSE) < 0 ? shortest : LONGEST_PAUSE;
+    this.shortestIdleTime = Collections.min(idleByTopic.values());
+    this.passInterval =
+        shortestIdleTime.compareTo(MAX_PASS_INTERVAL) < 0 ? shortestIdleTime : MAX_PASS_INTERVAL;
   }
 
   /** Returns a purge that deletes the sequences of idle keys in the background. */
-  public static Purge purging(
+  public static Purge startPurge(
       Transactions transactions, String outbox, String source, Map<String, Duration> idleByTopic) {
     IdleKeys keys = new IdleKeys(transactions, outbox, source, idleByTopic);
-    return new Purge().add(TABLE, keys).every(keys.pause);
+    return new Purge().addTask(TABLE, keys).scheduleEvery(keys.passInterval);
   }
 
   @Override
-  public Purge.Step next() {
+  public Purge.Step runStep() {
     String what = "Deleting idle key sequences of outbox " + outbox;
-    if (unread <= 0) {
-      long relays = transactions.run(what, t -> t.number(RELAYS, outbox, t.now()));
-      double perPass = READS_PER_IDLE_TIME * seconds(pause) / seconds(shortest);
-      unread = Math.min(1, perPass / Math.max(1, relays));
-      passBegun = System.nanoTime();
+    if (unreadFraction <= 0) {
+      long relays =
+          transactions.run(what, t -> t.queryLong(COUNT_LIVE_RELAYS, outbox, t.queryNowMillis()));
+      double perPass = READS_PER_IDLE_TIME * toSeconds(passInterval) / toSeconds(shortestIdleTime);
+      unreadFraction = Math.min(1, perPass / Math.max(1, relays));
+      passStartNanos = System.nanoTime();
     }
     Page page = transactions.run(what, this::purgePage);
-    unread -= (page.last.length == 0 ? 1 : fraction(page.last)) - fraction(position);
-    position = page.last;
-    Duration lag = Duration.ofNanos(unread > 0 ? System.nanoTime() - passBegun : 0);
-    return new Purge.Step(page.deleted, unread > 0, lag);
+    unreadFraction -=
+        (page.lastKey.length == 0 ? 1 : fractionBefore(page.lastKey)) - fractionBefore(lastReadKey);
+    lastReadKey = page.lastKey;
+    Duration lag = Duration.ofNanos(unreadFraction > 0 ? System.nanoTime() - passStartNanos : 0);
+    return new Purge.Step(page.deletedCount, unreadFraction > 0, lag);
   }
 
-  private static double seconds(Duration span) {
+  private static double toSeconds(Duration span) {
     return span.getSeconds() + span.getNano() / 1e9;
   }
 
   /** The fraction of all hashes that precede this one. */
-  private static double fraction(byte[] hash) {
+  private static double fractionBefore(byte[] hash) {
     return hash.length == 0 ? 0 : Integer.toUnsignedLong(ByteBuffer.wrap(hash).getInt()) / 0x1p32;
   }
 
   private Page purgePage(Transaction transaction) throws SQLException {
-    transaction.useIndexes();
-    String next = select(transaction.dialect(), "> ?");
-    List<Row> page = transaction.limit(next, IdleKeys::row, position, Sweep.ROWS_AT_ONCE);
-    int deleted = delete(transaction, page.stream().filter(this::isIdle).map(Row::key).toList());
+    transaction.forceIndexes();
+    String next = selectSequencesSql(transaction.dialect(), "> ?");
+    List<Row> page =
+        transaction.queryWithLimit(next, IdleKeys::readRow, lastReadKey, Sweep.DEFAULT_PAGE_SIZE);
+    int deleted =
+        deleteIfStillIdle(
+            transaction, page.stream().filter(this::isIdle).map(Row::rowKey).toList());
     return new Page(
-        page.size() == Sweep.ROWS_AT_ONCE ? page.get(page.size() - 1).key : START, deleted);
+        page.size() == Sweep.DEFAULT_PAGE_SIZE ? page.get(page.size() - 1).rowKey : START_OF_TABLE,
+        deleted);
   }
 
   /** Deletes idle sequences after a locked reread, since an append may have used them meanwhile. */
-  private int delete(Transaction transaction, List<byte[]> keys) throws SQLException {
+  private int deleteIfStillIdle(Transaction transaction, List<byte[]> keys) throws SQLException {
     Dialect dialect = transaction.dialect();
-    String lock = transaction.skippingLocked(select(dialect, "in (%s)"));
+    String lock = transaction.forUpdateSkipLocked(selectSequencesSql(dialect, "in (%s)"));
     List<Row> idle =
-        IdList.list(transaction, lock, IdleKeys::row, keys).stream().filter(this::isIdle).toList();
+        IdList.queryInParts(transaction, lock, IdleKeys::readRow, keys).stream()
+            .filter(this::isIdle)
+            .toList();
     List<byte[]> keyDigests = idle.stream().map(Row::keyDigest).toList();
     Set<ByteBuffer> parked =
         Set.copyOf(
-            IdList.list(
-                transaction, PARKED, row -> ByteBuffer.wrap(row.getBytes(1)), keyDigests, outbox));
+            IdList.queryInParts(
+                transaction,
+                SELECT_PARKED_KEYS,
+                row -> ByteBuffer.wrap(row.getBytes(1)),
+                keyDigests,
+                outbox));
     List<byte[]> unparked =
         idle.stream()
             .filter(row -> !parked.contains(ByteBuffer.wrap(row.keyDigest())))
-            .map(Row::key)
+            .map(Row::rowKey)
             .toList();
     return dialect.deleteByKeys(
         transaction, TABLE, "sequence_key", unparked, "sequence_key is not null");
   }
 
-  private static String select(Dialect dialect, String keys) {
+  private static String selectSequencesSql(Dialect dialect, String keyCondition) {
     return "select sequence_key, topic, key_name, %s - %s from %s where sequence_key %s order by sequence_key"
-        .formatted(dialect.millis(), dialect.toMillis("drawn_at"), TABLE, keys);
+        .formatted(dialect.nowMillisSql(), dialect.toMillisSql("drawn_at"), TABLE, keyCondition);
   }
 
-  private static Row row(ResultSet row) throws SQLException {
+  private static Row readRow(ResultSet row) throws SQLException {
     return new Row(
         row.getBytes(1), row.getString(2), row.getString(3), Duration.ofMillis(row.getLong(4)));
   }
@@ -153,7 +166,7 @@ public final class IdleKeys implements Purge.Task {
   private boolean isIdle(Row row) {
     Duration limit = idleByTopic.get(row.topic);
     return limit != null
-        && row.unused.compareTo(limit) > 0
-        && Arrays.equals(row.key, RowKey.of(source, row.topic, row.name));
+        && row.idleTime.compareTo(limit) > 0
+        && Arrays.equals(row.rowKey, RowKey.of(source, row.topic, row.keyName));
   }
 }

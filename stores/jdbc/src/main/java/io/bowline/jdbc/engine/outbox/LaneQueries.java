@@ -31,47 +31,47 @@ import org.jspecify.annotations.Nullable;
  */
 final class LaneQueries {
   /** The most bytes of a message that is read with its row; larger ones are read separately. */
-  private static final int SMALL = 4_096;
+  private static final int MAX_INLINE_MESSAGE_BYTES = 4_096;
 
   /** Up to this many lanes are read without asking first which of them have rows. */
-  private static final int FEW_LANES = 4;
+  private static final int MAX_LANES_WITHOUT_PROBE = 4;
 
   /**
    * The query for the first rows of one lane. Its format arguments are the lane, the highest known
    * id, the position, the comparison with the outbox, and a further condition. Up to the highest
    * known id it returns message ids instead of messages.
    */
-  private static final String OF_A_LANE =
+  private static final String SELECT_LANE_ROWS =
       "select id, key_number, line_key, lane, octet_length(message) as bytes,"
           + " case when octet_length(message) <= "
-          + SMALL
+          + MAX_INLINE_MESSAGE_BYTES
           + " and id > %2$s then message end as small,"
           + " case when exists (select 1 from bowline_outbox_parked where outbox = ?) then "
-          + ParkedKeys.OF_ROW
+          + ParkedKeys.PARKED_AFTER_ID_COLUMN
           + " end as parked, (select epoch from bowline_outbox_lane where outbox = ? and lane ="
           + " %1$s) as epoch, case when id <= %2$s then message_id end as shown from bowline_outbox"
           + " where outbox %4$s and lane = %1$s and id > %3$s%5$s"
-          + OutboxRows.IN_ORDER;
+          + OutboxRows.ORDER_BY_LANE_INDEX;
 
-  private static final String OF_ARRAYS =
+  private static final String SELECT_BY_ARRAYS =
       "select o.* from unnest((select cast(? as integer[])), (select cast(? as bigint[])),"
           + " (select cast(? as bigint[])), (select cast(? as integer[])))"
           + " w (lane, last_known, after_id, most) cross join lateral (%s) o";
 
-  private static final String WITH_ROWS =
+  private static final String SELECT_LANES_WITH_ROWS =
       "select l.lane from bowline_outbox_lane l where l.outbox = ? and (%s) is not null"
           + " and l.lane in (%s)";
-  private static final String FIRST_AFTER =
+  private static final String SELECT_FIRST_ID_AFTER =
       "select o.id from bowline_outbox o where o.outbox %s and o.lane = l.lane and o.id > ?"
           + " order by o.outbox, o.lane, o.id";
 
   /**
    * The request for the rows of one lane.
    *
-   * @param after only rows with higher ids are read
-   * @param except the digests of keys whose rows are left out
+   * @param afterId only rows with higher ids are read
+   * @param excludedKeyDigests the digests of keys whose rows are left out
    */
-  record Page(LaneRead read, long after, List<byte[]> except) {
+  record Page(LaneRead laneRead, long afterId, List<byte[]> excludedKeyDigests) {
     static Page of(LaneSeek seek) {
       List<byte[]> except =
           seek.except().stream()
@@ -82,27 +82,30 @@ final class LaneQueries {
     }
 
     LaneLease lease() {
-      return read.lease();
+      return laneRead.lease();
     }
 
-    long lastKnown() {
-      return read.known().isEmpty() ? Long.MIN_VALUE : Collections.max(read.known().keySet());
+    long lastKnownId() {
+      return laneRead.known().isEmpty()
+          ? Long.MIN_VALUE
+          : Collections.max(laneRead.known().keySet());
     }
   }
 
   /**
    * A row as it was read.
    *
-   * @param size bytes of its body, or of the whole message if the message is not read yet
+   * @param sizeBytes bytes of its body, or of the whole message if the message is not read yet
    * @param row null if the message has to be read separately: it is large, unreadable, or was
    *     committed late
    * @param parked whether its key was parked at this row when it was read
    */
-  record Found(long id, ByteBuffer keyDigest, long size, @Nullable OutboxRow row, boolean parked) {
-    static Found of(ResultSet row) throws SQLException {
+  record Found(
+      long id, ByteBuffer keyDigest, long sizeBytes, @Nullable OutboxRow row, boolean parked) {
+    static Found fromRow(ResultSet row) throws SQLException {
       long id = row.getLong(1);
       byte[] small = row.getBytes(6);
-      OutboxRow whole = small == null ? null : StoredRow.of(id, row.getLong(2), small).row();
+      OutboxRow whole = small == null ? null : StoredRow.decode(id, row.getLong(2), small).row();
       long size = whole == null ? row.getLong(5) : whole.message().body().length;
       ByteBuffer keyDigest = ByteBuffer.wrap(row.getBytes(3));
       return new Found(id, keyDigest, size, whole, ParkedKeys.isParked(id, row.getString(7)));
@@ -123,36 +126,38 @@ final class LaneQueries {
    * The first rows of each lane that has any, ordered by id. A known row is included only if {@code
    * message_id} cannot hold its whole message id, and then does not count towards the limit.
    */
-  Map<Integer, List<Found>> find(List<Page> pages) throws SQLException {
+  Map<Integer, List<Found>> readPages(List<Page> pages) throws SQLException {
     Map<Integer, List<Found>> found =
-        new HashMap<>(readFirstRows(pages.stream().filter(page -> page.except.isEmpty()).toList()));
+        new HashMap<>(
+            readFirstRows(
+                pages.stream().filter(page -> page.excludedKeyDigests.isEmpty()).toList()));
     for (Page page : pages) {
-      if (!page.except.isEmpty()) {
-        found.putAll(search(page));
+      if (!page.excludedKeyDigests.isEmpty()) {
+        found.putAll(readExcludingKeys(page));
       }
     }
     return found;
   }
 
   private Map<Integer, List<Found>> readFirstRows(List<Page> pages) throws SQLException {
-    if (dialect.hasArrays() && !pages.isEmpty()) {
+    if (dialect.supportsArrays() && !pages.isEmpty()) {
       return readByArrays(pages);
     }
-    List<Page> filled = pages.size() > FEW_LANES ? skipEmptyLanes(pages) : pages;
+    List<Page> filled = pages.size() > MAX_LANES_WITHOUT_PROBE ? skipEmptyLanes(pages) : pages;
     return filled.isEmpty() ? Map.of() : readByUnion(filled);
   }
 
   /** The first rows of a lane, without the rows of the keys that the page excludes. */
-  private Map<Integer, List<Found>> search(Page page) throws SQLException {
-    List<byte[]> keyDigests = page.except;
-    int marks = IdList.padded(keyDigests);
-    List<Object> values = values(page);
+  private Map<Integer, List<Found>> readExcludingKeys(Page page) throws SQLException {
+    List<byte[]> keyDigests = page.excludedKeyDigests;
+    int marks = IdList.paddedSize(keyDigests);
+    List<Object> values = bindValues(page);
     for (int i = 0; i < marks; i++) {
       values.add(keyDigests.get(i % keyDigests.size()));
     }
-    values.add(page.read.most() + page.read.known().size());
+    values.add(page.laneRead.most() + page.laneRead.known().size());
     String others = " and line_key not in (?" + ", ?".repeat(marks - 1) + ")";
-    return run(List.of(page), ofALane(dialect, others), values);
+    return queryRowsByLane(List.of(page), singleLaneQuery(dialect, others), values);
   }
 
   /** Reads lanes by array parameters: one plan serves all, and the server omits known rows. */
@@ -165,63 +170,80 @@ final class LaneQueries {
     for (int i = 0; i < pages.size(); i++) {
       Page page = pages.get(i);
       lanes[i] = page.lease().lane();
-      lastKnown[i] = page.lastKnown();
-      after[i] = page.after;
-      most[i] = page.read.most() + known.add(page.read.known()).size();
+      lastKnown[i] = page.lastKnownId();
+      after[i] = page.afterId;
+      most[i] = page.laneRead.most() + known.addIfIdFitsColumn(page.laneRead.known()).size();
     }
     List<Object> values =
         List.of(
-            lanes, lastKnown, after, most, outbox, outbox, outbox, known.rows(), known.messages());
-    return run(pages, ofArrays(dialect), values);
+            lanes,
+            lastKnown,
+            after,
+            most,
+            outbox,
+            outbox,
+            outbox,
+            known.rowIds(),
+            known.messageIds());
+    return queryRowsByLane(pages, arrayQuery(dialect), values);
   }
 
-  static String ofArrays(Dialect dialect) {
-    String equal = dialect.leadingEquals("?");
+  static String arrayQuery(Dialect dialect) {
+    String equal = dialect.leadingColumnEquals("?");
     String lane =
-        OF_A_LANE.formatted(
-            "w.lane", "w.last_known", "w.after_id", equal, " and not " + RowIdentities.CONTAIN_ROW);
-    return OF_ARRAYS.formatted(dialect.limit(lane, "w.most"));
+        SELECT_LANE_ROWS.formatted(
+            "w.lane",
+            "w.last_known",
+            "w.after_id",
+            equal,
+            " and not " + RowIdentities.CONTAINS_ROW_CONDITION);
+    return SELECT_BY_ARRAYS.formatted(dialect.withLimit(lane, "w.most"));
   }
 
   private Map<Integer, List<Found>> readByUnion(List<Page> pages) throws SQLException {
     LaneLease none = new LaneLease(OutboxTables.NO_LANE, "", 0);
     Page padding = new Page(new LaneRead(none, Map.of(), 0, 1), 0, List.of());
-    int parts = IdList.padded(pages);
+    int parts = IdList.paddedSize(pages);
     List<Object> values = new ArrayList<>();
     for (int i = 0; i < parts; i++) {
       Page page = i < pages.size() ? pages.get(i) : padding;
-      values.addAll(values(page));
-      values.add(page.read.most() + page.read.known().size());
+      values.addAll(bindValues(page));
+      values.add(page.laneRead.most() + page.laneRead.known().size());
     }
-    String lane = ofALane(dialect, "");
+    String lane = singleLaneQuery(dialect, "");
     String union = String.join(" union all ", Collections.nCopies(parts, "(" + lane + ")"));
-    return run(pages, parts == 1 ? lane : union, values);
+    return queryRowsByLane(pages, parts == 1 ? lane : union, values);
   }
 
-  /** The query for one lane, with {@link #values}, the condition's values and a limit to bind. */
-  static String ofALane(Dialect dialect, String condition) {
-    return dialect.limit(OF_A_LANE.formatted("?", "?", "?", dialect.leadingEquals("?"), condition));
+  /**
+   * The query for one lane, with {@link #bindValues}, the condition's values and a limit to bind.
+   */
+  static String singleLaneQuery(Dialect dialect, String condition) {
+    return dialect.withLimit(
+        SELECT_LANE_ROWS.formatted("?", "?", "?", dialect.leadingColumnEquals("?"), condition));
   }
 
-  private List<Object> values(Page page) {
-    long last = page.lastKnown();
+  private List<Object> bindValues(Page page) {
+    long last = page.lastKnownId();
     int lane = page.lease().lane();
-    return new ArrayList<>(List.of(last, outbox, outbox, lane, last, outbox, lane, page.after));
+    return new ArrayList<>(List.of(last, outbox, outbox, lane, last, outbox, lane, page.afterId));
   }
 
-  private Map<Integer, List<Found>> run(List<Page> pages, String query, List<Object> values)
-      throws SQLException {
+  private Map<Integer, List<Found>> queryRowsByLane(
+      List<Page> pages, String query, List<Object> values) throws SQLException {
     Map<Integer, LaneRead> reads = new HashMap<>();
-    pages.forEach(page -> reads.put(page.lease().lane(), page.read));
+    pages.forEach(page -> reads.put(page.lease().lane(), page.laneRead));
     Map<Integer, List<Found>> byLane = new HashMap<>();
-    transaction.poll(
+    transaction.pollRows(
         query,
         row -> {
           LaneRead read = Objects.requireNonNull(reads.get(row.getInt(4)));
           String shown = row.getString(9);
           boolean known = shown != null && shown.equals(read.known().get(row.getLong(1)));
           if (!known && row.getLong(8) == read.lease().epoch()) {
-            byLane.computeIfAbsent(row.getInt(4), lane -> new ArrayList<>()).add(Found.of(row));
+            byLane
+                .computeIfAbsent(row.getInt(4), lane -> new ArrayList<>())
+                .add(Found.fromRow(row));
           }
         },
         values.toArray());
@@ -232,17 +254,19 @@ final class LaneQueries {
 
   /** Leaves out empty lanes, by a query that costs much less than reading them. */
   private List<Page> skipEmptyLanes(List<Page> pages) throws SQLException {
-    long lowest = pages.stream().mapToLong(Page::after).min().orElseThrow();
+    long lowest = pages.stream().mapToLong(Page::afterId).min().orElseThrow();
     List<Integer> lanes = pages.stream().map(page -> page.lease().lane()).toList();
     List<Integer> found =
-        IdList.list(
-            transaction, lanesWithRows(dialect), row -> row.getInt(1), lanes, outbox, lowest);
+        IdList.queryInParts(
+            transaction, lanesWithRowsQuery(dialect), row -> row.getInt(1), lanes, outbox, lowest);
     return pages.stream().filter(page -> found.contains(page.lease().lane())).toList();
   }
 
   /** The query for the lanes with rows after an id. Parameters: the outbox, the id, the lanes. */
-  static String lanesWithRows(Dialect dialect) {
-    String first = dialect.limit(FIRST_AFTER.formatted(dialect.leadingEquals("l.outbox")), "1");
-    return WITH_ROWS.formatted(first, "%s");
+  static String lanesWithRowsQuery(Dialect dialect) {
+    String first =
+        dialect.withLimit(
+            SELECT_FIRST_ID_AFTER.formatted(dialect.leadingColumnEquals("l.outbox")), "1");
+    return SELECT_LANES_WITH_ROWS.formatted(first, "%s");
   }
 }

@@ -32,21 +32,21 @@ import java.util.stream.IntStream;
  */
 public final class LaneScan {
   /** The most rows that one read scans ahead to move further rows of parked keys aside. */
-  private static final int SWEPT = 5_000;
+  private static final int MAX_SCAN_AHEAD_ROWS = 5_000;
 
-  static final String KEYS_AFTER =
+  static final String SELECT_PARKED_STATE_AFTER =
       "select id, "
-          + ParkedKeys.OF_ROW
+          + ParkedKeys.PARKED_AFTER_ID_COLUMN
           + " from bowline_outbox where outbox %s and lane = ?"
           + " and id > ?"
-          + OutboxRows.IN_ORDER;
-  private static final String KEYS =
-      "select id, " + ParkedKeys.OF_ROW + " from bowline_outbox where id in (%s)";
-  static final String SUM =
+          + OutboxRows.ORDER_BY_LANE_INDEX;
+  private static final String SELECT_PARKED_STATE =
+      "select id, " + ParkedKeys.PARKED_AFTER_ID_COLUMN + " from bowline_outbox where id in (%s)";
+  static final String SUM_IDS =
       "select sum(id) from bowline_outbox where outbox = ? and lane = ? and id <= ?";
-  private static final String SUM_EXCEPT =
+  private static final String SUM_IDS_EXCEPT =
       "select ("
-          + SUM
+          + SUM_IDS
           + ") - (select coalesce(sum(id), 0) from bowline_outbox where outbox = ? and lane = ? and"
           + " id in (%s))";
 
@@ -65,7 +65,7 @@ public final class LaneScan {
   /** Reads the rows that the relay does not know yet, and the requested sums of row ids. */
   public LanePages read(List<LaneSeek> seeks, long bytes) throws SQLException {
     List<Page> pages = seeks.stream().map(Page::of).toList();
-    Map<LaneLease, List<OutboxRow>> rows = loadMessages(pages, queries.find(pages), bytes);
+    Map<LaneLease, List<OutboxRow>> rows = loadMessages(pages, queries.readPages(pages), bytes);
     Map<LaneLease, Long> sums = new HashMap<>();
     for (LaneSeek seek : seeks) {
       if (seek.needsSum(rows)) {
@@ -78,15 +78,15 @@ public final class LaneScan {
   /** The sum of a lane's row ids up to {@code last}, without {@code except}, modulo 2^64. */
   public long sumOfIds(int lane, long last, List<Long> except) throws SQLException {
     List<Object> values = new ArrayList<>(List.of(outbox, lane, last));
-    String query = SUM;
+    String query = SUM_IDS;
     if (!except.isEmpty()) { // one statement, since excluded rows may be deleted meanwhile
-      int marks = IdList.padded(except);
-      query = SUM_EXCEPT.formatted("?" + ", ?".repeat(marks - 1));
+      int marks = IdList.paddedSize(except);
+      query = SUM_IDS_EXCEPT.formatted("?" + ", ?".repeat(marks - 1));
       values.addAll(List.of(outbox, lane));
       IntStream.range(0, marks).forEach(i -> values.add(except.get(i % except.size())));
     }
     return transaction
-        .first(
+        .queryFirst(
             query,
             row -> Objects.requireNonNullElse(row.getBigDecimal(1), BigDecimal.ZERO),
             values.toArray())
@@ -102,9 +102,9 @@ public final class LaneScan {
     for (Page page : filled.stream().sorted(BY_LANE).toList()) {
       removeParked(page.lease(), Objects.requireNonNull(found.get(page.lease().lane())));
     }
-    List<List<Found>> selected = within(filled, found, bytes);
+    List<List<Found>> selected = selectWithinByteLimit(filled, found, bytes);
     Map<Long, StoredRow> apart =
-        StoredRow.fetch(
+        StoredRow.fetchByIds(
             transaction,
             selected.stream()
                 .flatMap(List::stream)
@@ -113,7 +113,7 @@ public final class LaneScan {
                 .toList());
     Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
     for (int i = 0; i < filled.size(); i++) {
-      LaneRead lane = filled.get(i).read();
+      LaneRead lane = filled.get(i).laneRead();
       List<OutboxRow> rows = decodeOrPark(lane.lease(), selected.get(i), apart);
       if (!rows.removeIf(lane::knows) || !rows.isEmpty()) {
         read.put(lane.lease(), rows.subList(0, Math.min(rows.size(), lane.most())));
@@ -126,7 +126,7 @@ public final class LaneScan {
    * Selects for each page as many rows as fit into the remaining bytes, and at least one row
    * overall. A row that is only read to compare its message id does not count.
    */
-  private static List<List<Found>> within(
+  private static List<List<Found>> selectWithinByteLimit(
       List<Page> pages, Map<Integer, List<Found>> found, long bytes) {
     List<List<Found>> selected = new ArrayList<>();
     long size = 0;
@@ -135,12 +135,13 @@ public final class LaneScan {
       List<Found> rows = new ArrayList<>();
       int before = count;
       for (Found one : found.getOrDefault(page.lease().lane(), List.of())) {
-        String known = page.read().known().get(one.id());
+        String known = page.laneRead().known().get(one.id());
         if (known == null || RowIdentities.fitsColumn(known)) {
-          if (count - before == page.read().most() || (count > 0 && one.size() > bytes - size)) {
+          if (count - before == page.laneRead().most()
+              || (count > 0 && one.sizeBytes() > bytes - size)) {
             break;
           }
-          size += one.size();
+          size += one.sizeBytes();
           count++;
         }
         rows.add(one);
@@ -170,7 +171,8 @@ public final class LaneScan {
         all.add(stored.row());
       } else {
         stopped.add(one.keyDigest());
-        new OutboxParking(transaction, outbox).parkUnreadable(lease, one.id(), stored.failure());
+        new OutboxParking(transaction, outbox)
+            .parkUnreadable(lease, one.id(), stored.decodingError());
       }
     }
     return all;
@@ -180,7 +182,7 @@ public final class LaneScan {
   private void removeParked(LaneLease lease, List<Found> rows) throws SQLException {
     List<Found> aside = rows.stream().filter(Found::parked).toList();
     if (rows.removeIf(Found::parked)) {
-      putAside(lease, aside, rows.isEmpty());
+      moveParkedRowsAside(lease, aside, rows.isEmpty());
     }
   }
 
@@ -188,21 +190,27 @@ public final class LaneScan {
    * Moves rows of parked keys aside. Rechecks them under the lane's lock, since a key may have been
    * unparked meanwhile.
    *
-   * @param more whether many rows of parked keys may follow the given ones
+   * @param scanAhead whether many rows of parked keys may follow the given ones
    */
-  private void putAside(LaneLease lease, List<Found> aside, boolean more) throws SQLException {
+  private void moveParkedRowsAside(LaneLease lease, List<Found> aside, boolean scanAhead)
+      throws SQLException {
     if (!new OutboxLanes(transaction, outbox).lockIfHeld(lease)) {
       return;
     }
     List<Long> ids = aside.stream().map(Found::id).toList();
-    List<Optional<Long>> still = IdList.list(transaction, KEYS, LaneScan::idIfParked, ids);
-    if (more) { // scans ahead for further rows of parked keys, without reading their messages
-      String next = OutboxRows.byIndex(transaction.dialect(), KEYS_AFTER);
+    List<Optional<Long>> still =
+        IdList.queryInParts(transaction, SELECT_PARKED_STATE, LaneScan::idIfParked, ids);
+    if (scanAhead) { // scans ahead for further rows of parked keys, without reading their messages
+      String next = OutboxRows.completeLaneQuery(transaction.dialect(), SELECT_PARKED_STATE_AFTER);
       long last = ids.get(ids.size() - 1);
-      still.addAll(transaction.list(next, LaneScan::idIfParked, outbox, lease.lane(), last, SWEPT));
+      still.addAll(
+          transaction.queryList(
+              next, LaneScan::idIfParked, outbox, lease.lane(), last, MAX_SCAN_AHEAD_ROWS));
     }
     new OutboxRows(transaction, outbox)
-        .move(still.stream().flatMap(Optional::stream).toList(), OutboxTables.aside(lease.lane()));
+        .moveToLane(
+            still.stream().flatMap(Optional::stream).toList(),
+            OutboxTables.parkingLaneOf(lease.lane()));
   }
 
   private static Optional<Long> idIfParked(ResultSet row) throws SQLException {

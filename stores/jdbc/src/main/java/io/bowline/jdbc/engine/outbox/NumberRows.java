@@ -18,11 +18,11 @@ import java.util.TreeMap;
 
 /** The lane numbers under which an outbox's messages were confirmed, in one transaction. */
 public final class NumberRows {
-  private static final String OF_GAP =
+  private static final String SELECT_GAP_MESSAGES =
       "select lane_number, message_id from bowline_outbox_number where chain_key = ? and"
           + " lane_number between ? and ? order by lane_number";
 
-  private static final String BY_ARRAYS =
+  private static final String UPSERT_BY_ARRAYS =
       "insert into bowline_outbox_number (chain_key, lane_number, outbox, message_id, recorded)"
           + " select decode(k, 'hex'), n, ?, i, %s from unnest(cast(? as text[]),"
           + " cast(? as bigint[]), cast(? as text[])) as r (k, n, i)"
@@ -30,7 +30,7 @@ public final class NumberRows {
           + " message_id = excluded.message_id, recorded = excluded.recorded";
 
   /** Limits the rows of a statement or batch, so that it ends within the time limit. */
-  private static final int ROWS_AT_ONCE = 2_000;
+  private static final int MAX_ROWS_PER_STATEMENT = 2_000;
 
   private final Transaction transaction;
   private final String outbox;
@@ -40,21 +40,21 @@ public final class NumberRows {
     this.outbox = outbox;
   }
 
-  private record Row(byte[] chain, long number, String messageId) {}
+  private record Row(byte[] chainKey, long number, String messageId) {}
 
   /**
    * Records message ids by their lane numbers, and returns how many. Repeating the call is safe.
    */
-  public int add(Map<SentChain, Map<Long, String>> confirmed) throws SQLException {
+  public int recordNumbers(Map<SentChain, Map<Long, String>> confirmed) throws SQLException {
     List<Row> rows = new ArrayList<>();
     confirmed.forEach(
         (chain, ids) -> {
-          byte[] key = key(chain);
+          byte[] key = chainKey(chain);
           new TreeMap<>(ids)
-              .forEach((number, id) -> rows.add(new Row(key, number, RowKey.shown(id))));
+              .forEach((number, id) -> rows.add(new Row(key, number, RowKey.truncateName(id))));
         });
-    for (List<Row> some : IdList.parts(rows, ROWS_AT_ONCE)) {
-      if (transaction.dialect().hasArrays()) {
+    for (List<Row> some : IdList.partition(rows, MAX_ROWS_PER_STATEMENT)) {
+      if (transaction.dialect().supportsArrays()) {
         insertByArrays(some);
       } else {
         insertAsBatch(some);
@@ -65,52 +65,52 @@ public final class NumberRows {
 
   private void insertByArrays(List<Row> rows) throws SQLException {
     transaction.update(
-        BY_ARRAYS.formatted(transaction.dialect().millis()),
+        UPSERT_BY_ARRAYS.formatted(transaction.dialect().nowMillisSql()),
         outbox,
-        rows.stream().map(row -> HexFormat.of().formatHex(row.chain)).toArray(String[]::new),
+        rows.stream().map(row -> HexFormat.of().formatHex(row.chainKey)).toArray(String[]::new),
         rows.stream().mapToLong(Row::number).toArray(),
         rows.stream().map(Row::messageId).toArray(String[]::new));
   }
 
   private void insertAsBatch(List<Row> rows) throws SQLException {
-    long now = transaction.now();
+    long now = transaction.queryNowMillis();
     String upsert =
         transaction
             .dialect()
-            .upsert(
+            .upsertSql(
                 OutboxTables.NUMBERS.name(),
                 List.of("chain_key", "lane_number"),
                 List.of("outbox", "message_id", "recorded"));
-    transaction.batch(
-        upsert, rows, row -> List.of(row.chain, row.number, outbox, row.messageId, now));
+    transaction.executeBatch(
+        upsert, rows, row -> List.of(row.chainKey, row.number, outbox, row.messageId, now));
   }
 
   /** The ids of the first messages of a gap, by their numbers; none without the table. */
-  public SortedMap<Long, String> of(Gap gap, int most) throws SQLException {
+  public SortedMap<Long, String> findMessageIds(Gap gap, int maxIds) throws SQLException {
     SortedMap<Long, String> ids = new TreeMap<>();
     if (OutboxTables.NUMBERS.isReadable(transaction)) {
-      byte[] chain = key(new SentChain(gap.topic(), gap.lane(), gap.source(), gap.epoch()));
+      byte[] chain = chainKey(new SentChain(gap.topic(), gap.lane(), gap.source(), gap.epoch()));
       transaction
-          .limit(
-              OF_GAP,
+          .queryWithLimit(
+              SELECT_GAP_MESSAGES,
               row -> Map.entry(row.getLong(1), row.getString(2)),
               chain,
               gap.from(),
               gap.to(),
-              most)
+              maxIds)
           .forEach(one -> ids.put(one.getKey(), one.getValue()));
     }
     return ids;
   }
 
   /** The recorded numbers of an outbox. */
-  public static AgedRows aged(String outbox) {
+  public static AgedRows purgeableRows(String outbox) {
     return AgedRows.of(
-            OutboxTables.NUMBERS.name(), Time.millis("recorded"), "chain_key", "lane_number")
+            OutboxTables.NUMBERS.name(), Time.millisColumn("recorded"), "chain_key", "lane_number")
         .where("outbox = ?", outbox);
   }
 
-  private byte[] key(SentChain chain) {
+  private byte[] chainKey(SentChain chain) {
     return RowKey.of(outbox, chain.topic(), chain.lane(), chain.source(), chain.epoch());
   }
 }

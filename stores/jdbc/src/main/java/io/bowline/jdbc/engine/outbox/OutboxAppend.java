@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes messages into an outbox, in the caller's transaction. */
 public final class OutboxAppend {
-  private static final String INTO =
+  private static final String INSERT_PREFIX =
       "insert into bowline_outbox (outbox, lane, line_key, topic, key_name, message_id, message,"
           + " key_number, appended_at)";
-  private static final String INSERT = INTO + " values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
+  private static final String INSERT = INSERT_PREFIX + " values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
 
   /**
    * Increments a key's counter and inserts a row. The row is selected from the counter, so it gets
@@ -35,20 +35,22 @@ public final class OutboxAppend {
    * first.
    */
   private static final String COUNT_AND_INSERT =
-      "with counted as (%s) " + INTO + " select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted";
+      "with counted as (%s) "
+          + INSERT_PREFIX
+          + " select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted";
 
   /** Finds a message, newest row first, so that only a missing one causes a scan of the lane. */
-  private static final String FIND =
+  private static final String FIND_MESSAGE =
       "select id from bowline_outbox where outbox = ? and lane = ? and message_id = ?"
           + " order by outbox desc, lane desc, id desc";
 
   /**
    * How many rows are sent to the database in one batch, each within the time limit of a statement.
    */
-  private static final int AT_ONCE = 1_000;
+  private static final int MAX_ROWS_PER_BATCH = 1_000;
 
   /** Caches the statements, since formatting one allocates more than the rest of an append. */
-  private static final Map<Variant, Optional<String>> STATEMENTS = new ConcurrentHashMap<>();
+  private static final Map<Variant, Optional<String>> STATEMENT_CACHE = new ConcurrentHashMap<>();
 
   private final Transaction transaction;
   private final String outbox;
@@ -65,8 +67,8 @@ public final class OutboxAppend {
   private record Variant(Dialect dialect, String condition) {
     Optional<String> sql() {
       return dialect
-          .countIf(condition)
-          .map(count -> COUNT_AND_INSERT.formatted(count, dialect.millis()));
+          .incrementCounterIfSql(condition)
+          .map(count -> COUNT_AND_INSERT.formatted(count, dialect.nowMillisSql()));
     }
   }
 
@@ -84,47 +86,51 @@ public final class OutboxAppend {
    */
   public void append(List<Message> messages, @Nullable String source) throws SQLException {
     boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
-    if (source != null && oneWithKey && statement(Condition.ALWAYS).isPresent()) {
+    if (source != null && oneWithKey && countAndInsertSql(Condition.ALWAYS).isPresent()) {
       appendIf(Condition.ALWAYS, messages.get(0), source);
     } else {
-      insert(messages, source);
+      numberAndInsert(messages, source);
     }
   }
 
   /**
    * Numbers and appends a message with a key in one round trip, if a condition holds. The dialect
-   * must have {@link Dialect#countIf}.
+   * must have {@link Dialect#incrementCounterIfSql}.
    *
    * @return false if the condition does not hold, but also if a trigger has redirected the row
    */
   public boolean appendIf(Condition condition, Message message, String source) throws SQLException {
     SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
-    List<Object> values = new ArrayList<>(KeySequenceRows.valuesForNext(source, key));
+    List<Object> values = new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(source, key));
     values.addAll(condition.values);
-    values.addAll(columns(message, OutboxMessages.lane(message)));
-    return transaction.update(statement(condition).orElseThrow(), values.toArray()) > 0;
+    values.addAll(columnValues(message, OutboxMessages.lane(message)));
+    return transaction.update(countAndInsertSql(condition).orElseThrow(), values.toArray()) > 0;
   }
 
-  private Optional<String> statement(Condition condition) {
-    return STATEMENTS.computeIfAbsent(
+  private Optional<String> countAndInsertSql(Condition condition) {
+    return STATEMENT_CACHE.computeIfAbsent(
         new Variant(transaction.dialect(), condition.sql), Variant::sql);
   }
 
-  private void insert(List<Message> messages, @Nullable String source) throws SQLException {
-    Iterator<Long> numbers = takeKeyNumbers(messages, source).iterator();
-    String insert = INSERT.formatted(transaction.dialect().millis());
+  private void numberAndInsert(List<Message> messages, @Nullable String source)
+      throws SQLException {
+    Iterator<Long> numbers = assignKeyNumbers(messages, source).iterator();
+    String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
     if (messages.size() == 1) { // unlike a batch, this takes deferred statements along
       List<Object> values =
-          new ArrayList<>(columns(messages.get(0), OutboxMessages.lane(messages.get(0))));
+          new ArrayList<>(columnValues(messages.get(0), OutboxMessages.lane(messages.get(0))));
       values.add(numbers.hasNext() ? numbers.next() : 0L);
       transaction.update(insert, values.toArray());
       return;
     }
     try (PreparedStatement row = transaction.prepare(insert)) {
-      for (List<Message> some : IdList.parts(messages, AT_ONCE)) {
+      for (List<Message> some : IdList.partition(messages, MAX_ROWS_PER_BATCH)) {
         for (Message message : some) {
           boolean numbered = source != null && message.key().isPresent();
-          set(row, columns(message, OutboxMessages.lane(message)), numbered ? numbers.next() : 0);
+          bindColumns(
+              row,
+              columnValues(message, OutboxMessages.lane(message)),
+              numbered ? numbers.next() : 0);
           row.addBatch();
         }
         row.executeBatch();
@@ -135,10 +141,10 @@ public final class OutboxAppend {
   /** Inserts messages that have ids in the lane of marks, and returns the ids of the rows. */
   public List<Long> insertMarks(List<Message> messages) throws SQLException {
     List<Long> ids = new ArrayList<>();
-    String insert = INSERT.formatted(transaction.dialect().millis());
+    String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
     try (PreparedStatement row = transaction.prepareForKeys(insert)) {
       for (Message message : messages) {
-        set(row, columns(message, OutboxTables.MARKS_LANE), 0);
+        bindColumns(row, columnValues(message, OutboxTables.MARKS_LANE), 0);
         row.executeUpdate();
         try (ResultSet key = row.getGeneratedKeys()) {
           if (!key.next()) {
@@ -152,8 +158,8 @@ public final class OutboxAppend {
   }
 
   /** Lists the keys and topics of messages, for error messages. */
-  public static String shown(List<Message> messages) {
-    return RowKey.listed(
+  public static String describeMessages(List<Message> messages) {
+    return RowKey.summarizeNames(
         messages.stream()
             .map(
                 one ->
@@ -165,14 +171,14 @@ public final class OutboxAppend {
 
   /** Whether this message, which has an id, is in the outbox. */
   boolean exists(Message message) throws SQLException {
-    String id = RowKey.shown(message.id().orElseThrow());
-    String find = transaction.dialect().limit(FIND, "1");
+    String id = RowKey.truncateName(message.id().orElseThrow());
+    String find = transaction.dialect().withLimit(FIND_MESSAGE, "1");
     return transaction
-        .first(find, row -> true, outbox, OutboxMessages.lane(message), id)
+        .queryFirst(find, row -> true, outbox, OutboxMessages.lane(message), id)
         .isPresent();
   }
 
-  private List<Long> takeKeyNumbers(List<Message> messages, @Nullable String source)
+  private List<Long> assignKeyNumbers(List<Message> messages, @Nullable String source)
       throws SQLException {
     List<SequenceKey> keys = new ArrayList<>();
     if (source != null) {
@@ -192,33 +198,34 @@ public final class OutboxAppend {
     Dialect dialect = transaction.dialect();
     for (int attempt = 1; ; attempt++) {
       try {
-        return KeySequenceRows.assigned(transaction, source, keys);
+        return KeySequenceRows.assignNextNumbers(transaction, source, keys);
       } catch (SQLException failure) {
         boolean again = !dialect.failureEndsTransaction() && dialect.isDuplicate(failure);
-        if (!again || attempt == Transactions.ATTEMPTS) {
+        if (!again || attempt == Transactions.MAX_ATTEMPTS) {
           throw failure;
         }
       }
     }
   }
 
-  private void set(PreparedStatement row, List<Object> columns, long number) throws SQLException {
+  private void bindColumns(PreparedStatement row, List<Object> columns, long number)
+      throws SQLException {
     int at = 0;
     for (Object column : columns) {
-      row.setObject(++at, transaction.dialect().parameter(column));
+      row.setObject(++at, transaction.dialect().toDriverValue(column));
     }
     row.setLong(++at, number);
   }
 
   /** The values of a row's columns, except {@code key_number} and {@code appended_at}. */
-  private List<Object> columns(Message message, int lane) {
+  private List<Object> columnValues(Message message, int lane) {
     return List.of(
         outbox,
         lane,
         OutboxMessages.keyDigest(message),
-        RowKey.shown(message.topic()),
-        RowKey.shown(message.key().orElse("")),
-        RowKey.shown(message.id().orElseThrow()),
+        RowKey.truncateName(message.topic()),
+        RowKey.truncateName(message.key().orElse("")),
+        RowKey.truncateName(message.id().orElseThrow()),
         OutboxCodec.encode(message));
   }
 }

@@ -31,52 +31,53 @@ import java.util.stream.Stream;
  */
 public final class OutboxLanes {
   /** How long after its registration has expired the row of a relay is deleted. */
-  private static final long FORGOTTEN_AFTER = Duration.ofMinutes(10).toMillis();
+  private static final long EXPIRED_RELAY_RETENTION_MILLIS = Duration.ofMinutes(10).toMillis();
 
   private static final String RENEW_RELAY =
       "update bowline_outbox_relay set alive_until = ? where outbox = ? and relay = ?";
-  private static final String FIRST_RELAY =
+  private static final String INSERT_RELAY =
       "insert into bowline_outbox_relay (alive_until, outbox, relay) values (?, ?, ?)";
-  private static final String OLD_RELAYS =
+  private static final String SELECT_EXPIRED_RELAYS =
       "select relay from bowline_outbox_relay where outbox = ? and alive_until < ?";
 
   /** Selects the time, the lanes, and the relays as rows of lane -1, in one round trip. */
-  private static final String STANDING =
+  private static final String SELECT_LANES_AND_RELAYS =
       "select lane, owner, epoch, free_at, %1$s from bowline_outbox_lane where outbox = ? union all"
           + " select -1, relay, 0, alive_until, %1$s from bowline_outbox_relay where outbox = ?";
 
-  private static final String KNOWN_RELAY =
+  private static final String COUNT_RELAY_ROWS =
       "select count(*) from bowline_outbox_relay where outbox = ? and relay = ?";
-  private static final String NO_RELAY =
+  private static final String DELETE_RELAY =
       "delete from bowline_outbox_relay where outbox = ? and relay = ?";
-  private static final String RENEW =
+  private static final String RENEW_LEASES =
       "update bowline_outbox_lane set free_at = ? where outbox = ? and lane in (%s)";
-  private static final String ALL =
+  private static final String SELECT_LANES =
       "select lane, owner, epoch, free_at from bowline_outbox_lane where outbox = ? order by lane";
-  private static final String FIRST =
+  private static final String INSERT_LANE =
       "insert into bowline_outbox_lane (outbox, lane, owner, epoch, free_at)"
           + " values (?, ?, '', 0, 0)";
-  private static final String SHORTEN =
+  private static final String SHORTEN_LEASES =
       "update bowline_outbox_lane set free_at = ? where outbox = ? and free_at > ?";
-  private static final String EXPIRED =
+  private static final String SELECT_FREE_LANES =
       "select lane, epoch from bowline_outbox_lane where outbox = ? and free_at <= ?"
           + " order by outbox, lane";
-  private static final String TAKE =
+  private static final String ACQUIRE_LANES =
       "update bowline_outbox_lane set owner = ?, epoch = epoch + 1, free_at = ?"
           + " where outbox = ? and lane in (%s)";
-  private static final String GIVE =
+  private static final String RELEASE_LANE =
       "update bowline_outbox_lane set owner = '', free_at = 0"
           + " where outbox = ? and lane = ? and owner = ? and epoch = ?";
-  private static final String LEAVE =
+  private static final String RELEASE_LANES_OF_RELAY =
       "update bowline_outbox_lane set owner = '', free_at = 0 where outbox = ? and owner = ?";
-  private static final String FREE =
+  private static final String RELEASE_ALL_LANES =
       "update bowline_outbox_lane set owner = '', free_at = 0 where outbox = ?";
-  private static final String NO_RELAYS = "delete from bowline_outbox_relay where outbox = ?";
-  private static final String LEASES =
+  private static final String DELETE_ALL_RELAYS =
+      "delete from bowline_outbox_relay where outbox = ?";
+  private static final String SELECT_LEASES =
       "select lane, owner, epoch from bowline_outbox_lane where outbox = ? and lane in (%s)"
           + " order by lane";
 
-  private static final String HOLDER =
+  private static final String LOCK_LANE =
       "select lane, owner, epoch from bowline_outbox_lane where outbox = ? and lane = ? for update";
 
   private final Transaction transaction;
@@ -87,68 +88,69 @@ public final class OutboxLanes {
     this.outbox = outbox;
   }
 
-  private record Lane(int lane, String owner, long epoch, long freeAt) {
-    static Lane of(ResultSet row) throws SQLException {
+  private record Lane(int lane, String owner, long epoch, long freeAtMillis) {
+    static Lane fromRow(ResultSet row) throws SQLException {
       return new Lane(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4));
     }
 
-    LaneLease lease() {
+    LaneLease toLease() {
       return new LaneLease(lane, owner, epoch);
     }
   }
 
-  public Standing beat(String relay, Duration lease) throws SQLException {
-    Snapshot found = readSnapshot(transaction::forEach);
-    long now = found.now;
+  public Standing renewLeases(String relay, Duration lease) throws SQLException {
+    Snapshot found = readSnapshot(transaction::forEachRow);
+    long now = found.nowMillis;
     long until = now + lease.toMillis();
     long latest = Math.max(until, now + OutboxRelayBuilder.LONGEST_LEASE.toMillis());
     // Some drivers do not count rows whose values did not change.
     if (transaction.update(RENEW_RELAY, until, outbox, relay) == 0
-        && transaction.number(KNOWN_RELAY, outbox, relay) == 0) {
-      transaction.update(FIRST_RELAY, until, outbox, relay);
-      forgetRelays(now - FORGOTTEN_AFTER);
+        && transaction.queryLong(COUNT_RELAY_ROWS, outbox, relay) == 0) {
+      transaction.update(INSERT_RELAY, until, outbox, relay);
+      deleteExpiredRelays(now - EXPIRED_RELAY_RETENTION_MILLIS);
     }
     List<Lane> lanes = found.lanes.isEmpty() ? readOrCreateLanes() : found.lanes;
-    List<LaneLease> mine = lockOwn(lanes, relay, now);
-    List<Integer> renewed = numbers(mine);
-    IdList.update(transaction, RENEW, renewed, until, outbox);
+    List<LaneLease> mine = lockOwnLanes(lanes, relay, now);
+    List<Integer> renewed = laneNumbers(mine);
+    IdList.updateInParts(transaction, RENEW_LEASES, renewed, until, outbox);
     int free = 0;
     boolean clockWentBack = false;
     for (Lane lane : lanes) {
-      if (lane.freeAt <= now && !renewed.contains(lane.lane)) {
+      if (lane.freeAtMillis <= now && !renewed.contains(lane.lane)) {
         free++;
       }
-      clockWentBack |= lane.freeAt > latest;
+      clockWentBack |= lane.freeAtMillis > latest;
     }
     if (clockWentBack) {
       // Shortens the leases: a running relay renews its own, but a crashed one's would last hours.
-      transaction.update(SHORTEN, latest, outbox, latest);
+      transaction.update(SHORTEN_LEASES, latest, outbox, latest);
     }
-    return new Standing(mine, found.others(relay, latest) + 1, free);
+    return new Standing(mine, found.countOtherRelays(relay, latest) + 1, free);
   }
 
   /** Whether the relay is registered, and its leases and the counts still match {@code known}. */
   public boolean isUnchanged(String relay, Standing known) throws SQLException {
-    Snapshot found = readSnapshot(transaction::poll);
-    List<Lane> leased = found.lanes.stream().filter(lane -> lane.freeAt > found.now).toList();
+    Snapshot found = readSnapshot(transaction::pollRows);
+    List<Lane> leased =
+        found.lanes.stream().filter(lane -> lane.freeAtMillis > found.nowMillis).toList();
     List<LaneLease> mine =
-        leased.stream().filter(lane -> lane.owner.equals(relay)).map(Lane::lease).toList();
-    return found.relays.getOrDefault(relay, 0L) > found.now
-        && found.others(relay, Long.MAX_VALUE) + 1 == known.relays()
+        leased.stream().filter(lane -> lane.owner.equals(relay)).map(Lane::toLease).toList();
+    return found.expiryMillisByRelay.getOrDefault(relay, 0L) > found.nowMillis
+        && found.countOtherRelays(relay, Long.MAX_VALUE) + 1 == known.relays()
         && found.lanes.size() - leased.size() == known.free()
         && Set.copyOf(mine).equals(Set.copyOf(known.mine()));
   }
 
   /**
-   * @param relays until when each relay is registered
+   * @param expiryMillisByRelay until when each relay is registered
    */
-  private record Snapshot(long now, List<Lane> lanes, Map<String, Long> relays) {
+  private record Snapshot(long nowMillis, List<Lane> lanes, Map<String, Long> expiryMillisByRelay) {
     /** Counts the other live relays, except those registered before the clock went back. */
-    int others(String relay, long latest) {
+    int countOtherRelays(String relay, long latest) {
       return (int)
-          relays.entrySet().stream()
+          expiryMillisByRelay.entrySet().stream()
               .filter(one -> !one.getKey().equals(relay))
-              .filter(one -> one.getValue() > now && one.getValue() <= latest)
+              .filter(one -> one.getValue() > nowMillis && one.getValue() <= latest)
               .count();
     }
   }
@@ -162,25 +164,29 @@ public final class OutboxLanes {
     Map<String, Long> relays = new HashMap<>();
     LongSummaryStatistics times = new LongSummaryStatistics();
     query.run(
-        STANDING.formatted(transaction.dialect().millis()),
+        SELECT_LANES_AND_RELAYS.formatted(transaction.dialect().nowMillisSql()),
         row -> {
           times.accept(row.getLong(5));
           if (row.getInt(1) < 0) {
             relays.put(row.getString(2), row.getLong(4));
           } else {
-            lanes.add(Lane.of(row));
+            lanes.add(Lane.fromRow(row));
           }
         },
         outbox,
         outbox);
-    return new Snapshot(times.getCount() == 0 ? transaction.now() : times.getMax(), lanes, relays);
+    return new Snapshot(
+        times.getCount() == 0 ? transaction.queryNowMillis() : times.getMax(), lanes, relays);
   }
 
-  private void forgetRelays(long before) throws SQLException {
+  private void deleteExpiredRelays(long before) throws SQLException {
     List<String> old =
-        transaction.list(
-            transaction.skippingLocked(OLD_RELAYS), row -> row.getString(1), outbox, before);
-    transaction.batch(NO_RELAY, old, relay -> List.of(outbox, relay));
+        transaction.queryList(
+            transaction.forUpdateSkipLocked(SELECT_EXPIRED_RELAYS),
+            row -> row.getString(1),
+            outbox,
+            before);
+    transaction.executeBatch(DELETE_RELAY, old, relay -> List.of(outbox, relay));
   }
 
   /**
@@ -188,12 +194,13 @@ public final class OutboxLanes {
    * deletions lock briefly. A lane that stays locked therefore expires, and is skipped from then
    * on.
    */
-  private List<LaneLease> lockOwn(List<Lane> lanes, String relay, long now) throws SQLException {
+  private List<LaneLease> lockOwnLanes(List<Lane> lanes, String relay, long now)
+      throws SQLException {
     Set<LaneLease> running = new HashSet<>();
     List<Integer> expired = new ArrayList<>();
     for (Lane lane : lanes) {
-      if (lane.owner.equals(relay) && lane.freeAt > now) {
-        running.add(lane.lease());
+      if (lane.owner.equals(relay) && lane.freeAtMillis > now) {
+        running.add(lane.toLease());
       } else if (lane.owner.equals(relay)) {
         expired.add(lane.lane);
       }
@@ -206,28 +213,35 @@ public final class OutboxLanes {
 
   /** Locks the given lanes, except those that another transaction has locked. */
   private List<LaneLease> lockIfFree(List<Integer> lanes) throws SQLException {
-    return IdList.list(
-        transaction, transaction.skippingLocked(LEASES), OutboxLanes::lease, lanes, outbox);
+    return IdList.queryInParts(
+        transaction,
+        transaction.forUpdateSkipLocked(SELECT_LEASES),
+        OutboxLanes::readLease,
+        lanes,
+        outbox);
   }
 
-  private static List<Integer> numbers(Collection<LaneLease> leases) {
+  private static List<Integer> laneNumbers(Collection<LaneLease> leases) {
     return leases.stream().map(LaneLease::lane).toList();
   }
 
   /** Describes the lanes without a lease whose rows other transactions have locked. */
   public Optional<String> describeLockedLanes() throws SQLException {
-    long now = transaction.now();
+    long now = transaction.queryNowMillis();
     List<Integer> locked = new ArrayList<>();
-    read().stream().filter(lane -> lane.freeAt <= now).forEach(lane -> locked.add(lane.lane));
-    locked.removeAll(numbers(lockIfFree(locked)));
+    readLanes().stream()
+        .filter(lane -> lane.freeAtMillis <= now)
+        .forEach(lane -> locked.add(lane.lane));
+    locked.removeAll(laneNumbers(lockIfFree(locked)));
     if (locked.isEmpty()) {
       return Optional.empty();
     }
     String query =
         "select distinct "
-            + transaction.dialect().lockHolder("l")
+            + transaction.dialect().lockHolderExpression("l")
             + " from bowline_outbox_lane l where outbox = ? and lane in (%s)";
-    List<Long> sessions = IdList.list(transaction, query, row -> row.getLong(1), locked, outbox);
+    List<Long> sessions =
+        IdList.queryInParts(transaction, query, row -> row.getLong(1), locked, outbox);
     sessions.removeIf(session -> session == 0);
     return Optional.of(
         "Lanes %s of outbox %s send nothing, because an open transaction has locked their rows in table bowline_outbox_lane: end %s"
@@ -238,58 +252,61 @@ public final class OutboxLanes {
   }
 
   private List<Lane> readOrCreateLanes() throws SQLException {
-    List<Lane> lanes = read();
+    List<Lane> lanes = readLanes();
     if (lanes.isEmpty()) {
       for (int lane = 0; lane < OutboxMessages.LANES; lane++) {
-        transaction.update(FIRST, outbox, lane);
+        transaction.update(INSERT_LANE, outbox, lane);
       }
-      lanes = read();
+      lanes = readLanes();
     }
     return lanes;
   }
 
   /** Whether a relay has ever used this outbox. */
   public boolean hasLanes() throws SQLException {
-    return !read().isEmpty();
+    return !readLanes().isEmpty();
   }
 
-  private List<Lane> read() throws SQLException {
-    return transaction.list(ALL, Lane::of, outbox);
+  private List<Lane> readLanes() throws SQLException {
+    return transaction.queryList(SELECT_LANES, Lane::fromRow, outbox);
   }
 
   /** Leases free lanes. Commits to disk, since a crash must not undo a fencing token in use. */
-  public List<LaneLease> take(String relay, int most, Duration lease) throws SQLException {
-    transaction.commitToDisk();
-    long now = transaction.now();
-    int wanted = Math.min(most, readOrCreateLanes().size());
-    String query = transaction.skippingLocked(transaction.dialect().limit(EXPIRED));
+  public List<LaneLease> acquireFreeLanes(String relay, int maxLanes, Duration lease)
+      throws SQLException {
+    transaction.requireDurableCommit();
+    long now = transaction.queryNowMillis();
+    int wanted = Math.min(maxLanes, readOrCreateLanes().size());
+    String query =
+        transaction.forUpdateSkipLocked(transaction.dialect().withLimit(SELECT_FREE_LANES));
     List<LaneLease> taken =
-        transaction.list(
+        transaction.queryList(
             query,
             row -> new LaneLease(row.getInt(1), relay, row.getLong(2) + 1),
             outbox,
             now,
             wanted);
-    IdList.update(transaction, TAKE, numbers(taken), relay, now + lease.toMillis(), outbox);
+    IdList.updateInParts(
+        transaction, ACQUIRE_LANES, laneNumbers(taken), relay, now + lease.toMillis(), outbox);
     return taken;
   }
 
-  public int giveBack(List<LaneLease> leases) throws SQLException {
+  public int releaseLeases(List<LaneLease> leases) throws SQLException {
     int given = 0;
     for (LaneLease lease : leases) {
-      given += transaction.update(GIVE, outbox, lease.lane(), lease.relay(), lease.epoch());
+      given += transaction.update(RELEASE_LANE, outbox, lease.lane(), lease.relay(), lease.epoch());
     }
     return given;
   }
 
-  public int leave(String relay) throws SQLException {
-    int free = transaction.update(LEAVE, outbox, relay);
-    return free + transaction.update(NO_RELAY, outbox, relay);
+  public int deregisterRelay(String relay) throws SQLException {
+    int free = transaction.update(RELEASE_LANES_OF_RELAY, outbox, relay);
+    return free + transaction.update(DELETE_RELAY, outbox, relay);
   }
 
-  public int freeAll() throws SQLException {
-    int relays = transaction.update(NO_RELAYS, outbox);
-    return relays + transaction.update(FREE, outbox);
+  public int deregisterAllRelays() throws SQLException {
+    int relays = transaction.update(DELETE_ALL_RELAYS, outbox);
+    return relays + transaction.update(RELEASE_ALL_LANES, outbox);
   }
 
   /** Whether the lease is still valid; if so, no relay can take the lane before the commit. */
@@ -299,7 +316,7 @@ public final class OutboxLanes {
 
   /** Returns the leases that are still valid; no relay can take their lanes before the commit. */
   Set<LaneLease> lockHeld(Set<LaneLease> leases) throws SQLException {
-    Set<LaneLease> held = new HashSet<>(lockInOrder(numbers(leases)));
+    Set<LaneLease> held = new HashSet<>(lockInOrder(laneNumbers(leases)));
     held.retainAll(leases);
     return held;
   }
@@ -307,21 +324,22 @@ public final class OutboxLanes {
   /** Locks lanes in ascending order, to avoid deadlocks, and returns their leases. */
   private List<LaneLease> lockInOrder(List<Integer> lanes) throws SQLException {
     if (lanes.isEmpty() || !transaction.dialect().waitsForScannedRows()) {
-      return IdList.list(transaction, LEASES + " for update", OutboxLanes::lease, lanes, outbox);
+      return IdList.queryInParts(
+          transaction, SELECT_LEASES + " for update", OutboxLanes::readLease, lanes, outbox);
     }
     String oneByOne =
-        String.join(" union all ", Collections.nCopies(lanes.size(), "(" + HOLDER + ")"));
+        String.join(" union all ", Collections.nCopies(lanes.size(), "(" + LOCK_LANE + ")"));
     Object[] keys =
         lanes.stream().sorted().flatMap(lane -> Stream.<Object>of(outbox, lane)).toArray();
-    return transaction.list(oneByOne, OutboxLanes::lease, keys);
+    return transaction.queryList(oneByOne, OutboxLanes::readLease, keys);
   }
 
-  private static LaneLease lease(ResultSet row) throws SQLException {
+  private static LaneLease readLease(ResultSet row) throws SQLException {
     return new LaneLease(row.getInt(1), row.getString(2), row.getLong(3));
   }
 
   /** Locks the lane's row in {@code bowline_outbox_lane} until the transaction ends. */
   void lock(int lane) throws SQLException {
-    transaction.execute(HOLDER, outbox, lane);
+    transaction.execute(LOCK_LANE, outbox, lane);
   }
 }

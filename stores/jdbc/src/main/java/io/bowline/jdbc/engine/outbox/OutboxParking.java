@@ -27,44 +27,44 @@ import org.slf4j.LoggerFactory;
 /** The parked keys of an outbox, in one transaction. */
 public final class OutboxParking {
   private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
-  private static final OncePerMinute WARNINGS = new OncePerMinute();
+  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
 
   /** The length of column {@code reason}. Half as many code points fit, as each may count twice. */
-  private static final int REASON = 1_000;
+  private static final int REASON_COLUMN_LENGTH = 1_000;
 
-  private static final String PARK =
+  private static final String INSERT_PARKED_KEY =
       "insert into bowline_outbox_parked (outbox, line_key, lane, topic, key_name, message_id,"
           + " reason, parked_at) values (?, ?, ?, ?, ?, ?, ?, ?)";
-  private static final String KEYS =
+  private static final String SELECT_PARKED_KEYS =
       "select line_key, topic, key_name, message_id, reason, parked_at from bowline_outbox_parked"
           + " where outbox = ?";
-  private static final String ALL = KEYS + " order by parked_at";
-  private static final String FOR_REASON =
+  private static final String SELECT_IN_PARKING_ORDER = SELECT_PARKED_KEYS + " order by parked_at";
+  private static final String SELECT_BY_REASON =
       "select line_key, topic, key_name, message_id, reason, parked_at from (select p.*,"
           + " row_number() over (partition by reason order by abs(parked_at) desc) as place from"
           + " bowline_outbox_parked p where outbox = ? and message_id <> '' and reason like ?"
           + " escape '!') x where place <= ? order by abs(parked_at)";
-  private static final String ONE = KEYS + " and line_key = ?";
-  private static final String UNPARK =
+  private static final String SELECT_BY_KEY = SELECT_PARKED_KEYS + " and line_key = ?";
+  private static final String DELETE_PARKED_KEY =
       "delete from bowline_outbox_parked where outbox = ? and line_key = ?";
-  private static final String STATE =
+  private static final String SELECT_STATE =
       "select lane, parked_at, message_id from bowline_outbox_parked"
           + " where outbox = ? and line_key = ?";
-  private static final String PARKED_ANEW =
+  private static final String PARK_AGAIN =
       "update bowline_outbox_parked set message_id = ?, reason = ?, parked_at = ?"
           + " where outbox = ? and line_key = ?";
-  private static final String RETURNED =
+  private static final String SAVE_UNPARK_PROGRESS =
       "update bowline_outbox_parked set message_id = ?, parked_at = -abs(parked_at)"
           + " where outbox = ? and line_key = ?";
-  static final String OF_KEY =
+  static final String SELECT_ROW_IDS_OF_KEY =
       "select id from bowline_outbox where outbox %s and lane = ? and line_key = ?"
-          + ParkedKeys.ASIDE
-          + OutboxRows.IN_ORDER;
-  private static final String NAMES =
+          + ParkedKeys.IN_PARKING_LANE
+          + OutboxRows.ORDER_BY_LANE_INDEX;
+  private static final String SELECT_DISPLAY_COLUMNS =
       "select line_key, topic, key_name, message_id from bowline_outbox where id = ?";
 
   /** How many rows of a key one transaction unparks: 500. */
-  public static final int AT_ONCE = 500;
+  public static final int UNPARK_BATCH_ROWS = 500;
 
   private final Transaction transaction;
   private final String outbox;
@@ -82,26 +82,28 @@ public final class OutboxParking {
   public boolean park(LaneLease lease, OutboxRow row, String reason) throws SQLException {
     boolean held = new OutboxLanes(transaction, outbox).lockIfHeld(lease);
     if (held) {
-      put(lease, row, reason);
+      parkKeyAndMoveRow(lease, row, reason);
     }
     return held;
   }
 
-  private void put(LaneLease lease, OutboxRow row, String reason) throws SQLException {
+  private void parkKeyAndMoveRow(LaneLease lease, OutboxRow row, String reason)
+      throws SQLException {
     Message message = row.message();
     byte[] keyDigest = OutboxMessages.keyDigest(message);
-    put(keyDigest, lease.lane(), Shown.of(message), reason);
+    recordParkedKey(keyDigest, lease.lane(), Shown.of(message), reason);
     Map<Long, String> refused = Map.of(row.id(), message.id().orElseThrow());
     List<Long> same = new ConfirmedDeletion(transaction, outbox, false).findUnchanged(refused);
-    new OutboxRows(transaction, outbox).move(same, OutboxTables.aside(lease.lane()));
+    new OutboxRows(transaction, outbox).moveToLane(same, OutboxTables.parkingLaneOf(lease.lane()));
   }
 
-  private void put(byte[] keyDigest, int lane, Shown message, String reason) throws SQLException {
+  private void recordParkedKey(byte[] keyDigest, int lane, Shown message, String reason)
+      throws SQLException {
     State state = readState(keyDigest);
     if (state == null) {
-      insert(keyDigest, lane, message, reason);
-    } else if (state.isReturning()) {
-      parkAnew(keyDigest, message, reason); // ends the unparking that is under way
+      insertParkedKey(keyDigest, lane, message, reason);
+    } else if (state.isBeingUnparked()) {
+      parkAgain(keyDigest, message, reason); // ends the unparking that is under way
     }
   }
 
@@ -109,9 +111,9 @@ public final class OutboxParking {
   private record Shown(String topic, String key, String id) {
     static Shown of(Message message) {
       return new Shown(
-          RowKey.shown(message.topic()),
-          RowKey.shown(message.key().orElse("")),
-          RowKey.shown(message.id().orElse("")));
+          RowKey.truncateName(message.topic()),
+          RowKey.truncateName(message.key().orElse("")),
+          RowKey.truncateName(message.id().orElse("")));
     }
   }
 
@@ -119,7 +121,7 @@ public final class OutboxParking {
   void parkUnreadable(LaneLease lease, long id, String failure) throws SQLException {
     byte[] keyDigest;
     Shown message;
-    try (PreparedStatement select = transaction.prepare(NAMES)) {
+    try (PreparedStatement select = transaction.prepare(SELECT_DISPLAY_COLUMNS)) {
       select.setLong(1, id);
       try (ResultSet row = select.executeQuery()) {
         if (!row.next()) {
@@ -135,13 +137,14 @@ public final class OutboxParking {
     String reason =
         "Row %d of table bowline_outbox cannot be read: %s. A newer version may have written it, so first upgrade this relay and unpark. Otherwise correct the row, or delete it, which loses its message, and then unpark"
             .formatted(id, failure);
-    put(keyDigest, lease.lane(), message, reason);
-    new OutboxRows(transaction, outbox).move(List.of(id), OutboxTables.aside(lease.lane()));
-    if (WARNINGS.allows(outbox)) {
+    recordParkedKey(keyDigest, lease.lane(), message, reason);
+    new OutboxRows(transaction, outbox)
+        .moveToLane(List.of(id), OutboxTables.parkingLaneOf(lease.lane()));
+    if (WARNING_LIMITER.allows(outbox)) {
       log.warn(
           "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
               + " {}. Logged at most once a minute",
-          UserText.escaped(message.id),
+          UserText.escape(message.id),
           message.topic,
           outbox,
           lease.lane(),
@@ -162,16 +165,16 @@ public final class OutboxParking {
     new OutboxLanes(transaction, outbox).lock(lane);
     boolean free = readState(keyDigest) == null;
     if (free) {
-      insert(keyDigest, lane, Shown.of(none), reason);
+      insertParkedKey(keyDigest, lane, Shown.of(none), reason);
     }
     return free;
   }
 
-  private void insert(byte[] keyDigest, int lane, Shown message, String reason)
+  private void insertParkedKey(byte[] keyDigest, int lane, Shown message, String reason)
       throws SQLException {
-    long now = transaction.now();
+    long now = transaction.queryNowMillis();
     transaction.update(
-        PARK,
+        INSERT_PARKED_KEY,
         outbox,
         keyDigest,
         lane,
@@ -185,50 +188,52 @@ public final class OutboxParking {
   private static String truncateReason(String reason) {
     int end =
         reason.offsetByCodePoints(
-            0, Math.min(REASON / 2, reason.codePointCount(0, reason.length())));
+            0, Math.min(REASON_COLUMN_LENGTH / 2, reason.codePointCount(0, reason.length())));
     return reason.substring(0, end).replace('\0', '?');
   }
 
-  private void parkAnew(byte[] keyDigest, Shown message, String reason) throws SQLException {
-    long now = transaction.now();
-    transaction.update(PARKED_ANEW, message.id, truncateReason(reason), now, outbox, keyDigest);
+  private void parkAgain(byte[] keyDigest, Shown message, String reason) throws SQLException {
+    long now = transaction.queryNowMillis();
+    transaction.update(PARK_AGAIN, message.id, truncateReason(reason), now, outbox, keyDigest);
   }
 
   /**
    * A parked key.
    *
-   * @param returned the id of the last row that a running unparking has moved back, as {@link
+   * @param lastReturnedId the id of the last row that a running unparking has moved back, as {@link
    *     ParkedKeys} describes; 0 if none is running
    */
-  private record State(int lane, long returned) {
-    static State of(ResultSet row) throws SQLException {
+  private record State(int lane, long lastReturnedId) {
+    static State fromRow(ResultSet row) throws SQLException {
       return new State(row.getInt(1), ParkedKeys.lastReturnedRow(row.getLong(2), row.getString(3)));
     }
 
-    boolean isReturning() {
-      return returned > 0;
+    boolean isBeingUnparked() {
+      return lastReturnedId > 0;
     }
   }
 
   private @Nullable State readState(byte[] keyDigest) throws SQLException {
-    return transaction.first(STATE, State::of, outbox, keyDigest).orElse(null);
+    return transaction.queryFirst(SELECT_STATE, State::fromRow, outbox, keyDigest).orElse(null);
   }
 
-  public List<Parked> parked(int most) throws SQLException {
-    return transaction.limit(ALL, OutboxParking::parkedKey, outbox, most);
+  public List<Parked> listParked(int maxKeys) throws SQLException {
+    return transaction.queryWithLimit(
+        SELECT_IN_PARKING_ORDER, OutboxParking::readParkedKey, outbox, maxKeys);
   }
 
-  public List<Parked> parkedFor(String prefix, int ofEachReason, int most) throws SQLException {
+  public List<Parked> listParkedByReason(String prefix, int ofEachReason, int maxKeys)
+      throws SQLException {
     String pattern = prefix.replaceAll("[!%_]", "!$0") + "%";
-    return transaction.limit(
-        FOR_REASON, OutboxParking::parkedKey, outbox, pattern, ofEachReason, most);
+    return transaction.queryWithLimit(
+        SELECT_BY_REASON, OutboxParking::readParkedKey, outbox, pattern, ofEachReason, maxKeys);
   }
 
-  public Optional<Parked> find(byte[] keyDigest) throws SQLException {
-    return transaction.first(ONE, OutboxParking::parkedKey, outbox, keyDigest);
+  public Optional<Parked> findParked(byte[] keyDigest) throws SQLException {
+    return transaction.queryFirst(SELECT_BY_KEY, OutboxParking::readParkedKey, outbox, keyDigest);
   }
 
-  private static Parked parkedKey(ResultSet row) throws SQLException {
+  private static Parked readParkedKey(ResultSet row) throws SQLException {
     long parkedAt = row.getLong(6);
     return new Parked(
         HexFormat.of().formatHex(row.getBytes(1)),
@@ -243,16 +248,16 @@ public final class OutboxParking {
   /**
    * The result of one transaction of an unparking.
    *
-   * @param numbered the id of the last row whose number is settled; 0 if no further rows need
+   * @param lastNumberedId the id of the last row whose number is settled; 0 if no further rows need
    *     numbers
    */
-  public record Part(boolean found, long returned, long numbered) {
-    static final Part NOTHING = new Part(false, 0, 0);
-    static final Part LAST = new Part(true, 0, 0);
+  public record Part(boolean keyFound, long lastReturnedId, long lastNumberedId) {
+    static final Part NOT_FOUND = new Part(false, 0, 0);
+    static final Part FINISHED = new Part(true, 0, 0);
 
     /** Whether the key has more rows to unpark, and stays parked until they are done. */
     public boolean hasMore() {
-      return returned > 0 || numbered > 0;
+      return lastReturnedId > 0 || lastNumberedId > 0;
     }
   }
 
@@ -265,46 +270,47 @@ public final class OutboxParking {
    * @param before the result of the previous transaction; null for the first. If a message was
    *     refused since then, the key stays parked
    */
-  public Part unpark(byte[] keyDigest, @Nullable String source, @Nullable Part before)
+  public Part unparkNextPart(byte[] keyDigest, @Nullable String source, @Nullable Part before)
       throws SQLException {
 
     State parked = readState(keyDigest);
     if (parked == null) {
-      return Part.NOTHING;
+      return Part.NOT_FOUND;
     }
     // While the lane is locked, relays move no row of the key aside.
     new OutboxLanes(transaction, outbox).lock(parked.lane);
     State still = readState(keyDigest);
-    if (still == null || (before != null && before.returned != still.returned)) {
-      return Part.NOTHING; // another caller unparked the key, or it was parked again
+    if (still == null || (before != null && before.lastReturnedId != still.lastReturnedId)) {
+      return Part.NOT_FOUND; // another caller unparked the key, or it was parked again
     }
-    if (before == null || before.numbered > 0) {
-      long from = before == null ? 0 : before.numbered;
-      long numbered = new ParkedRows(transaction, outbox, keyDigest).numberSome(source, from);
+    if (before == null || before.lastNumberedId > 0) {
+      long from = before == null ? 0 : before.lastNumberedId;
+      long numbered =
+          new ParkedRows(transaction, outbox, keyDigest).renumberNextBatch(source, from);
       if (numbered > 0) {
-        return new Part(true, still.returned, numbered);
+        return new Part(true, still.lastReturnedId, numbered);
       }
     }
-    int aside = OutboxTables.aside(still.lane);
-    int most = AT_ONCE;
+    int aside = OutboxTables.parkingLaneOf(still.lane);
+    int most = UNPARK_BATCH_ROWS;
     List<Long> rows = findRowIdsOfKey(aside, keyDigest, most);
-    if (!rows.isEmpty() && rows.get(0) <= still.returned) {
+    if (!rows.isEmpty() && rows.get(0) <= still.lastReturnedId) {
       // A relay of version 0.1 moves returned rows aside again, so return all at once.
       most = Integer.MAX_VALUE;
       rows = findRowIdsOfKey(aside, keyDigest, most);
     }
-    new OutboxRows(transaction, outbox).move(rows, still.lane);
+    new OutboxRows(transaction, outbox).moveToLane(rows, still.lane);
     if (rows.size() == most) {
       long last = rows.get(rows.size() - 1);
-      transaction.update(RETURNED, Long.toString(last), outbox, keyDigest);
+      transaction.update(SAVE_UNPARK_PROGRESS, Long.toString(last), outbox, keyDigest);
       return new Part(true, last, 0);
     }
-    transaction.update(UNPARK, outbox, keyDigest);
-    return Part.LAST;
+    transaction.update(DELETE_PARKED_KEY, outbox, keyDigest);
+    return Part.FINISHED;
   }
 
   private List<Long> findRowIdsOfKey(int lane, byte[] keyDigest, int most) throws SQLException {
-    String query = OutboxRows.byIndex(transaction.dialect(), OF_KEY);
-    return transaction.list(query, row -> row.getLong(1), outbox, lane, keyDigest, most);
+    String query = OutboxRows.completeLaneQuery(transaction.dialect(), SELECT_ROW_IDS_OF_KEY);
+    return transaction.queryList(query, row -> row.getLong(1), outbox, lane, keyDigest, most);
   }
 }

@@ -14,24 +14,25 @@ import java.util.Map;
 /** Counts and moves the waiting messages of an outbox, in one transaction. */
 public final class OutboxRows {
   /** From this number of parked keys on, an index for their rows is suggested. */
-  private static final int MANY_PARKED = 10_000;
+  private static final int MIN_PARKED_KEYS_FOR_INDEX = 10_000;
 
   /** Orders rows like the lane index: ordered by id alone, H2 reads and sorts the whole lane. */
-  static final String IN_ORDER = " order by outbox, lane, id";
+  static final String ORDER_BY_LANE_INDEX = " order by outbox, lane, id";
 
-  static final String READY =
+  static final String SELECT_READY_LANES =
       "select l.lane from bowline_outbox_lane l where l.outbox = ? and l.owner = ?"
           + " and (%s) is not null";
-  private static final String MOVE = "update bowline_outbox set lane = ? where id in (%s)";
-  private static final String ROWS = "select 1 as one from bowline_outbox where outbox = ?";
-  private static final String BY_TOPIC =
+  private static final String MOVE_TO_LANE = "update bowline_outbox set lane = ? where id in (%s)";
+  private static final String SELECT_ROWS_TO_COUNT =
+      "select 1 as one from bowline_outbox where outbox = ?";
+  private static final String COUNT_BY_TOPIC =
       "select topic, count(*) from bowline_outbox where outbox = ? and lane >= 0 group by topic";
-  private static final String PARKED =
+  private static final String SELECT_PARKED_TO_COUNT =
       "select 1 as one from bowline_outbox_parked where outbox = ?";
-  private static final String OF_LANE =
+  private static final String SELECT_APPEND_TIMES_OF_LANE =
       "select o.appended_at from bowline_outbox o where o.outbox %s and o.lane = l.lane"
           + " order by o.outbox, o.lane, o.id";
-  static final String OLDEST =
+  static final String SELECT_OLDEST_APPEND_TIME =
       "select min(x.first_at) from (select (%s) as first_at from bowline_outbox_lane l"
           + " where l.outbox = ?) x";
 
@@ -48,57 +49,65 @@ public final class OutboxRows {
   }
 
   /** Completes a query for a lane's rows with the outbox comparison and a limit as parameters. */
-  static String byIndex(Dialect dialect, String query) {
-    return dialect.limit(query.formatted(dialect.leadingEquals("?")));
+  static String completeLaneQuery(Dialect dialect, String query) {
+    return dialect.withLimit(query.formatted(dialect.leadingColumnEquals("?")));
   }
 
   /** Completes a query with a subquery for the first row of each lane {@code l}. */
   static String withFirstRows(Dialect dialect, String query) {
     return query.formatted(
-        dialect.limit(OF_LANE.formatted(dialect.leadingEquals("l.outbox")), "1"));
+        dialect.withLimit(
+            SELECT_APPEND_TIMES_OF_LANE.formatted(dialect.leadingColumnEquals("l.outbox")), "1"));
   }
 
   /** Moves rows to another lane. */
-  void move(List<Long> ids, int lane) throws SQLException {
-    IdList.update(transaction, MOVE, ids, lane);
+  void moveToLane(List<Long> ids, int lane) throws SQLException {
+    IdList.updateInParts(transaction, MOVE_TO_LANE, ids, lane);
   }
 
-  public List<Integer> ready(String relay) throws SQLException {
-    return transaction.list(
-        withFirstRows(transaction.dialect(), READY), row -> row.getInt(1), outbox, relay);
+  public List<Integer> findLanesWithRows(String relay) throws SQLException {
+    return transaction.queryList(
+        withFirstRows(transaction.dialect(), SELECT_READY_LANES),
+        row -> row.getInt(1),
+        outbox,
+        relay);
   }
 
   /** Counts messages and parked keys up to a limit. */
-  public Pending pending(int most) throws SQLException {
+  public Pending countPending(int limit) throws SQLException {
     Dialect dialect = transaction.dialect();
-    long rows = count(most);
-    long oldest = rows == 0 ? 0 : transaction.number(withFirstRows(dialect, OLDEST), outbox);
+    long rows = countUpTo(limit);
+    long oldest =
+        rows == 0
+            ? 0
+            : transaction.queryLong(withFirstRows(dialect, SELECT_OLDEST_APPEND_TIME), outbox);
     if (rows > 0 && oldest == 0 && !new OutboxLanes(transaction, outbox).hasLanes()) {
-      oldest = transaction.number(dialect.limit(OLDEST_WITHOUT_LANES, "1"), outbox);
+      oldest = transaction.queryLong(dialect.withLimit(OLDEST_WITHOUT_LANES, "1"), outbox);
     }
-    Duration age = Duration.ofMillis(oldest == 0 ? 0 : Math.max(0, transaction.now() - oldest));
-    int parked = (int) transaction.count(PARKED, outbox, most);
-    if (parked >= MANY_PARKED) {
-      ParkedKeys.BY_KEY.suggest(transaction);
+    Duration age =
+        Duration.ofMillis(oldest == 0 ? 0 : Math.max(0, transaction.queryNowMillis() - oldest));
+    int parked = (int) transaction.countWithLimit(SELECT_PARKED_TO_COUNT, outbox, limit);
+    if (parked >= MIN_PARKED_KEYS_FOR_INDEX) {
+      ParkedKeys.ROWS_BY_KEY_INDEX.warnOnceIfMissing(transaction);
     }
     return new Pending(rows, age, parked);
   }
 
   /** How many messages wait, counted up to a limit. */
-  public long count(long most) throws SQLException {
-    return transaction.count(ROWS, outbox, most);
+  public long countUpTo(long limit) throws SQLException {
+    return transaction.countWithLimit(SELECT_ROWS_TO_COUNT, outbox, limit);
   }
 
   /** How many messages wait whose keys are not parked, counted up to a limit. */
   long countUnparked(long most) throws SQLException {
-    return transaction.count(ROWS + " and lane >= 0", outbox, most);
+    return transaction.countWithLimit(SELECT_ROWS_TO_COUNT + " and lane >= 0", outbox, most);
   }
 
   /** Counts the waiting messages by topic, without parked keys. Scans the whole backlog. */
   Map<String, Long> countByTopic() throws SQLException {
     Map<String, Long> counts = new LinkedHashMap<>();
     transaction
-        .list(BY_TOPIC, row -> Map.entry(row.getString(1), row.getLong(2)), outbox)
+        .queryList(COUNT_BY_TOPIC, row -> Map.entry(row.getString(1), row.getLong(2)), outbox)
         .forEach(topic -> counts.put(topic.getKey(), topic.getValue()));
     return counts;
   }

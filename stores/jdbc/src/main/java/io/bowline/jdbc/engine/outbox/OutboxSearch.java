@@ -20,14 +20,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds messages of a topic in all outboxes, by id, key or both, in one transaction. */
 public final class OutboxSearch {
-  private static final String NAMES =
+  private static final String SELECT_DISPLAY_COLUMNS =
       "select o.outbox, o.message_id, o.key_name, o.line_key, o.topic,";
-  private static final String SCHEDULED =
-      NAMES + " o.due_at from bowline_outbox_scheduled o where %s order by o.due_at, o.id";
+  private static final String SELECT_SCHEDULED =
+      SELECT_DISPLAY_COLUMNS
+          + " o.due_at from bowline_outbox_scheduled o where %s order by o.due_at, o.id";
 
   /** Selects waiting rows with their parking reason, except for rows that are already unparked. */
-  private static final String WAITING =
-      NAMES
+  private static final String SELECT_WAITING =
+      SELECT_DISPLAY_COLUMNS
           + " o.appended_at, p.reason from bowline_outbox o left join bowline_outbox_parked p on"
           + " p.outbox = o.outbox and p.line_key = o.line_key and (p.parked_at > 0 or o.lane < 0)"
           + " where %s order by o.id";
@@ -46,13 +47,14 @@ public final class OutboxSearch {
   }
 
   /** Lists the outbox names, with one index lookup for each, so that no backlog is scanned. */
-  public static List<String> names(Transaction transaction, int most) throws SQLException {
+  public static List<String> listOutboxNames(Transaction transaction, int most)
+      throws SQLException {
     Set<String> names = new TreeSet<>();
     for (Table table : List.of(OutboxTables.LANE, OutboxTables.ROWS, OutboxTables.PARKED)) {
       String query = "select outbox from " + table.name() + " where outbox > ? order by outbox";
       String last = "";
       for (int found = 0; found < most; found++) {
-        List<String> next = transaction.limit(query, row -> row.getString(1), last, 1);
+        List<String> next = transaction.queryWithLimit(query, row -> row.getString(1), last, 1);
         if (next.isEmpty()) {
           break;
         }
@@ -63,45 +65,46 @@ public final class OutboxSearch {
     return names.stream().limit(most).toList();
   }
 
-  public List<Found> scheduled(int most) throws SQLException {
-    return find(SCHEDULED, most, row -> found(row, Place.SCHEDULED, ""));
+  public List<Found> findScheduled(int most) throws SQLException {
+    return findMatches(SELECT_SCHEDULED, most, row -> readIfExactMatch(row, Place.SCHEDULED, ""));
   }
 
-  public List<Found> waiting(int most) throws SQLException {
-    return find(
-        WAITING,
+  public List<Found> findWaiting(int most) throws SQLException {
+    return findMatches(
+        SELECT_WAITING,
         most,
         row -> {
           String reason = row.getString(7);
           return reason == null
-              ? found(row, Place.OUTBOX, "")
-              : found(row, Place.OUTBOX_PARKED, reason);
+              ? readIfExactMatch(row, Place.OUTBOX, "")
+              : readIfExactMatch(row, Place.OUTBOX_PARKED, reason);
         });
   }
 
-  private List<Found> find(String query, int most, Transaction.RowReader<Optional<Found>> reader)
-      throws SQLException {
+  private List<Found> findMatches(
+      String query, int most, Transaction.RowReader<Optional<Found>> reader) throws SQLException {
     String condition = "o.topic = ?";
-    List<Object> values = new ArrayList<>(List.of(RowKey.shown(topic)));
+    List<Object> values = new ArrayList<>(List.of(RowKey.truncateName(topic)));
     if (id != null) {
       condition += " and o.message_id = ?";
-      values.add(RowKey.shown(id));
+      values.add(RowKey.truncateName(id));
     }
     if (key != null) {
       condition += " and o.line_key = ?";
       values.add(OutboxMessages.keyDigest(topic, key));
     }
     values.add(most);
-    return transaction.limit(query.formatted(condition), reader, values.toArray()).stream()
+    return transaction.queryWithLimit(query.formatted(condition), reader, values.toArray()).stream()
         .flatMap(Optional::stream)
         .toList();
   }
 
   /** Maps a result row; empty if its topic or id matches only under the database's collation. */
-  private Optional<Found> found(ResultSet row, Place place, String reason) throws SQLException {
+  private Optional<Found> readIfExactMatch(ResultSet row, Place place, String reason)
+      throws SQLException {
     String shownId = row.getString(2);
-    if (!row.getString(5).equals(RowKey.shown(topic))
-        || (id != null && !shownId.equals(RowKey.shown(id)))) {
+    if (!row.getString(5).equals(RowKey.truncateName(topic))
+        || (id != null && !shownId.equals(RowKey.truncateName(id)))) {
       return Optional.empty();
     }
     String name = row.getString(3);

@@ -20,62 +20,110 @@ import org.jspecify.annotations.Nullable;
  * The settings of an outbox.
  *
  * @param source the source whose numbers the rows have; null if they have none
- * @param kept how long sent messages are kept; null if they are deleted
+ * @param sentRetention how long sent messages are kept; null if they are deleted
  * @param manager runs transactions; null if the outbox runs them itself
- * @param forgotten by topic, the idle time after which the sequence of a key is deleted
+ * @param keyIdleTimeByTopic by topic, the idle time after which the sequence of a key is deleted
  * @param scheduling whether messages may be scheduled, and relays release them
  */
 public record OutboxSettings(
-    OutboxBound bound,
+    OutboxBound pendingLimit,
     @Nullable String source,
-    @Nullable Duration kept,
+    @Nullable Duration sentRetention,
     @Nullable ManagedTransactions manager,
     LockWait lockWait,
     Telemetry telemetry,
-    Map<String, Duration> forgotten,
+    Map<String, Duration> keyIdleTimeByTopic,
     boolean scheduling,
     MessageInterceptors interceptors) {
   /** The longest time for which sent messages are kept: 10 years. Longer settings are capped. */
-  private static final Duration LONGEST = Duration.ofDays(3_650);
+  private static final Duration MAX_RETENTION = Duration.ofDays(3_650);
 
-  public OutboxSettings bounded(OutboxBound other) {
+  public OutboxSettings withPendingLimit(OutboxBound other) {
     return new OutboxSettings(
-        other, source, kept, manager, lockWait, telemetry, forgotten, scheduling, interceptors);
+        other,
+        source,
+        sentRetention,
+        manager,
+        lockWait,
+        telemetry,
+        keyIdleTimeByTopic,
+        scheduling,
+        interceptors);
   }
 
-  public OutboxSettings numbered(String by) {
+  public OutboxSettings withKeySequences(String sequenceSource) {
     return new OutboxSettings(
-        bound, by, kept, manager, lockWait, telemetry, forgotten, scheduling, interceptors);
+        pendingLimit,
+        sequenceSource,
+        sentRetention,
+        manager,
+        lockWait,
+        telemetry,
+        keyIdleTimeByTopic,
+        scheduling,
+        interceptors);
   }
 
-  public OutboxSettings keeping(Duration atLeast) {
+  public OutboxSettings withSentRetention(Duration atLeast) {
     if (atLeast.isNegative() || atLeast.isZero()) {
       throw new IllegalArgumentException(
           "keepSent of an outbox is above 0, but it was "
               + atLeast
               + ": leave it out to keep nothing");
     }
-    Duration known = atLeast.compareTo(LONGEST) < 0 ? atLeast : LONGEST;
+    Duration known = atLeast.compareTo(MAX_RETENTION) < 0 ? atLeast : MAX_RETENTION;
     return new OutboxSettings(
-        bound, source, known, manager, lockWait, telemetry, forgotten, scheduling, interceptors);
+        pendingLimit,
+        source,
+        known,
+        manager,
+        lockWait,
+        telemetry,
+        keyIdleTimeByTopic,
+        scheduling,
+        interceptors);
   }
 
-  public OutboxSettings managed(ManagedTransactions by) {
+  public OutboxSettings withManager(ManagedTransactions by) {
     return new OutboxSettings(
-        bound, source, kept, by, lockWait, telemetry, forgotten, scheduling, interceptors);
+        pendingLimit,
+        source,
+        sentRetention,
+        by,
+        lockWait,
+        telemetry,
+        keyIdleTimeByTopic,
+        scheduling,
+        interceptors);
   }
 
-  public OutboxSettings waiting(LockWait other) {
+  public OutboxSettings withLockWait(LockWait other) {
     return new OutboxSettings(
-        bound, source, kept, manager, other, telemetry, forgotten, scheduling, interceptors);
+        pendingLimit,
+        source,
+        sentRetention,
+        manager,
+        other,
+        telemetry,
+        keyIdleTimeByTopic,
+        scheduling,
+        interceptors);
   }
 
-  public OutboxSettings observed(Telemetry by) {
+  public OutboxSettings withTelemetry(Telemetry by) {
     return new OutboxSettings(
-        bound, source, kept, manager, lockWait, by, forgotten, scheduling, interceptors);
+        pendingLimit,
+        source,
+        sentRetention,
+        manager,
+        lockWait,
+        by,
+        keyIdleTimeByTopic,
+        scheduling,
+        interceptors);
   }
 
-  public OutboxSettings forgetting(String topic, Duration idle) {
+  public OutboxSettings withKeyIdleTime(String topic, Duration idle) {
     if (source == null) {
       throw new IllegalStateException(
           "forgetKeys needs an outbox with key sequences: call keySequences before it");
@@ -85,12 +133,12 @@ public record OutboxSettings(
           "The time after which keys of topic %s are forgotten is above 0, but it was %s"
               .formatted(topic, idle));
     }
-    Map<String, Duration> all = new HashMap<>(forgotten);
+    Map<String, Duration> all = new HashMap<>(keyIdleTimeByTopic);
     all.put(topic, idle);
     return new OutboxSettings(
-        bound,
+        pendingLimit,
         source,
-        kept,
+        sentRetention,
         manager,
         lockWait,
         telemetry,
@@ -99,43 +147,51 @@ public record OutboxSettings(
         interceptors);
   }
 
-  public OutboxSettings intercepted(MessageInterceptor by) {
+  public OutboxSettings withInterceptor(MessageInterceptor by) {
     return new OutboxSettings(
-        bound,
+        pendingLimit,
         source,
-        kept,
+        sentRetention,
         manager,
         lockWait,
         telemetry,
-        forgotten,
+        keyIdleTimeByTopic,
         scheduling,
-        interceptors.and(by));
+        interceptors.followedBy(by));
   }
 
   public OutboxSettings withScheduling() {
     return new OutboxSettings(
-        bound, source, kept, manager, lockWait, telemetry, forgotten, true, interceptors);
+        pendingLimit,
+        source,
+        sentRetention,
+        manager,
+        lockWait,
+        telemetry,
+        keyIdleTimeByTopic,
+        true,
+        interceptors);
   }
 
   /** The tables that an append needs. */
-  public Table[] appendedTo() {
+  public Table[] tablesForAppend() {
     return source == null
         ? new Table[] {OutboxTables.ROWS}
         : new Table[] {OutboxTables.ROWS, KeySequenceRows.TABLE};
   }
 
   /** The tables that scheduling a message needs. */
-  public Table[] scheduledIn() {
+  public Table[] tablesForScheduling() {
     return source == null
         ? new Table[] {OutboxTables.SCHEDULED}
         : new Table[] {OutboxTables.SCHEDULED, KeySequenceRows.TABLE};
   }
 
   /** The tables that relays need to send; the table of scheduled messages is not among them. */
-  public Table[] tables() {
-    List<Table> needed = new ArrayList<>(List.of(appendedTo()));
+  public Table[] tablesForRelay() {
+    List<Table> needed = new ArrayList<>(List.of(tablesForAppend()));
     needed.addAll(List.of(OutboxTables.LANE, OutboxTables.RELAY, OutboxTables.PARKED));
-    if (kept != null) {
+    if (sentRetention != null) {
       needed.add(OutboxTables.SENT);
     }
     return needed.toArray(Table[]::new);

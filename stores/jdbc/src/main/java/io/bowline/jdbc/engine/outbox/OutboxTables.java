@@ -46,7 +46,7 @@ public final class OutboxTables {
   private OutboxTables() {}
 
   /** The negative lane to which the rows of a lane's parked keys are moved aside. */
-  public static int aside(int lane) {
+  public static int parkingLaneOf(int lane) {
     return -1 - lane;
   }
 }

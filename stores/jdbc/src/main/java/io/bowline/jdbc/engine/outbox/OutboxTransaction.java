@@ -31,11 +31,11 @@ import org.slf4j.LoggerFactory;
 /** Transactions that change business data and append messages about it. */
 public final class OutboxTransaction {
   private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
-  private static final OncePerMinute WARNINGS = new OncePerMinute();
-  private static final String MARK = "bowline_outbox";
+  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
+  private static final String TRANSACTION_MARK_NAME = "bowline_outbox";
 
   /** The nesting depth of this thread's managed calls, which may share one transaction. */
-  private static final ThreadLocal<Integer> DEPTH = ThreadLocal.withInitial(() -> 0);
+  private static final ThreadLocal<Integer> NESTING_DEPTH = ThreadLocal.withInitial(() -> 0);
 
   private OutboxTransaction() {}
 
@@ -45,7 +45,8 @@ public final class OutboxTransaction {
    * @param what the operation, for the error
    * @throws IllegalStateException if the connection is in auto-commit mode
    */
-  public static void required(Connection connection, Supplier<String> what) throws SQLException {
+  public static void requireOpenTransaction(Connection connection, Supplier<String> what)
+      throws SQLException {
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(
           what.get()
@@ -59,15 +60,15 @@ public final class OutboxTransaction {
    * the transaction lost a conflict with another one, or if its connection failed before the
    * commit.
    */
-  public static <T> T run(Transactions source, OutboxWork<T> work) throws Exception {
+  public static <T> T runWithRetries(Transactions source, OutboxWork<T> work) throws Exception {
     long begun = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
       Attempt current = new Attempt(source);
       try {
-        return current.run(work);
+        return current.runAndCommit(work);
       } catch (Exception failure) {
-        boolean early = System.nanoTime() - begun < Transactions.AGAIN_WITHIN.toNanos();
-        if (attempt == Transactions.ATTEMPTS || !current.mayBeRepeated(failure, early)) {
+        boolean early = System.nanoTime() - begun < Transactions.RETRY_WINDOW.toNanos();
+        if (attempt == Transactions.MAX_ATTEMPTS || !current.canRetry(failure, early)) {
           throw failure;
         }
       }
@@ -76,76 +77,79 @@ public final class OutboxTransaction {
 
   /** One transaction, at the isolation level of the data source, since the work is the caller's. */
   private static final class Attempt {
-    private final Transactions source;
+    private final Transactions transactions;
     private final Connection connection;
     private final Dialect dialect;
-    private final TransactionCheck check;
+    private final TransactionCheck transactionCheck;
     private boolean committing;
 
-    Attempt(Transactions source) throws SQLException {
-      this.source = source;
-      this.connection = source.connection();
+    Attempt(Transactions transactions) throws SQLException {
+      this.transactions = transactions;
+      this.connection = transactions.openConnection();
       try {
         this.dialect = Dialects.of(connection.getMetaData());
       } catch (Throwable failure) {
-        Transactions.close(connection, failure);
+        Transactions.closeAfterFailure(connection, failure);
         throw failure;
       }
-      this.check = TransactionCheck.byMark(connection, dialect, MARK);
+      this.transactionCheck =
+          TransactionCheck.withMarkEvidence(connection, dialect, TRANSACTION_MARK_NAME);
     }
 
-    <T> T run(OutboxWork<T> work) throws Exception {
-      BorrowedConnection borrowed = borrowed();
+    <T> T runAndCommit(OutboxWork<T> work) throws Exception {
+      BorrowedConnection borrowed = borrowConnection();
       try {
-        T result = work.in(GuardedConnection.observed(connection, dialect, check));
-        check.verify();
+        T result = work.in(GuardedConnection.observingProxy(connection, dialect, transactionCheck));
+        transactionCheck.verifyIntact();
         committing = true;
         connection.commit();
         return result;
       } catch (Throwable failure) {
-        source.undo(borrowed, failure);
+        transactions.rollBackAfterFailure(borrowed, failure);
         throw failure;
       } finally {
-        borrowed.giveBack();
+        borrowed.restoreAndClose();
       }
     }
 
-    private BorrowedConnection borrowed() throws SQLException {
+    private BorrowedConnection borrowConnection() throws SQLException {
       try {
-        return BorrowedConnection.asItIs(connection, dialect);
+        return BorrowedConnection.beginAtCurrentIsolation(connection, dialect);
       } catch (Throwable failure) {
-        Transactions.close(connection, failure);
+        Transactions.closeAfterFailure(connection, failure);
         throw failure;
       }
     }
 
-    boolean mayBeRepeated(Exception failure, boolean early) {
-      if (SqlFailure.in(failure).filter(LockWait.Exceeded.class::isInstance).isPresent()) {
+    boolean canRetry(Exception failure, boolean withinRetryWindow) {
+      if (SqlFailure.findSqlException(failure)
+          .filter(LockWait.Exceeded.class::isInstance)
+          .isPresent()) {
         return false;
       }
-      return Optional.ofNullable(check.fatal())
-          .or(() -> SqlFailure.in(failure))
+      return Optional.ofNullable(transactionCheck.fatalFailure())
+          .or(() -> SqlFailure.findSqlException(failure))
           .filter(
               cause ->
-                  dialect.lost(cause)
-                      || (early && !committing && dialect.needsNewConnection(cause)))
+                  dialect.isConflict(cause)
+                      || (withinRetryWindow && !committing && dialect.needsNewConnection(cause)))
           .isPresent();
     }
   }
 
   /** Runs work in a manager's transaction, without retries, since the caller may have begun it. */
-  public static <T> T run(Transactions source, ManagedTransactions manager, OutboxWork<T> work)
-      throws Exception {
+  public static <T> T runManaged(
+      Transactions source, ManagedTransactions manager, OutboxWork<T> work) throws Exception {
     List<T> result = new ArrayList<>(1);
-    ManagedWork.run(
+    ManagedWork.runInTransaction(
         manager,
-        Duration.ofSeconds(Transactions.NETWORK_SECONDS),
+        Duration.ofSeconds(Transactions.NETWORK_TIMEOUT_SECONDS),
         connection -> {
           Dialect dialect = Dialects.of(connection.getMetaData());
           try {
             result.add(runAndVerify(manager, connection, dialect, work));
           } catch (Throwable failure) {
-            source.undo(manager, connection, dialect, failure);
+            source.discardIfReadOnly(manager, connection, dialect, failure);
             throw failure;
           }
         });
@@ -159,16 +163,17 @@ public final class OutboxTransaction {
   private static <T> T runAndVerify(
       ManagedTransactions manager, Connection connection, Dialect dialect, OutboxWork<T> work)
       throws Exception {
-    int depth = DEPTH.get();
-    TransactionCheck check = TransactionCheck.byMark(connection, dialect, MARK + "_" + depth);
-    check.unobserved();
-    DEPTH.set(depth + 1);
+    int depth = NESTING_DEPTH.get();
+    TransactionCheck check =
+        TransactionCheck.withMarkEvidence(connection, dialect, TRANSACTION_MARK_NAME + "_" + depth);
+    check.beforeUnobservedAccess();
+    NESTING_DEPTH.set(depth + 1);
     try {
       T result = work.in(connection);
-      manager.beforeCommit(connection, same -> check.verify());
+      manager.beforeCommit(connection, same -> check.verifyIntact());
       return result;
     } finally {
-      DEPTH.set(depth);
+      NESTING_DEPTH.set(depth);
     }
   }
 
@@ -179,7 +184,7 @@ public final class OutboxTransaction {
    *
    * @param marked whether the message is deferred, and still has its mark
    */
-  public static void verify(
+  public static void verifyWouldCommit(
       Connection connection,
       OutboxSettings settings,
       String outbox,
@@ -189,21 +194,21 @@ public final class OutboxTransaction {
     Dialect dialect = Dialects.of(connection.getMetaData());
     Transaction transaction = new Transaction(connection, dialect, settings.lockWait().seconds());
     TransactionCheck check =
-        TransactionCheck.byRow(
+        TransactionCheck.withRowEvidence(
             connection,
             dialect,
             () ->
-                marked.in(transaction)
+                marked.runIn(transaction)
                     || isAppended(transaction, settings, outbox, message)
                     || (settings.scheduling()
                         && new ScheduledRows(transaction, outbox)
-                            .dueAt(message.id().orElseThrow())
+                            .findDueTime(message.id().orElseThrow())
                             .isPresent())
-                    || mayBeDeliberate(connection, dialect, outbox, message));
+                    || acceptPossibleSavepointRollback(connection, dialect, outbox, message));
     if (!dialect.failureEndsTransaction()) {
-      check.unobserved();
+      check.beforeUnobservedAccess();
     }
-    check.verify();
+    check.verifyIntact();
   }
 
   private static boolean isAppended(
@@ -212,22 +217,22 @@ public final class OutboxTransaction {
     try {
       return new OutboxAppend(transaction, outbox).exists(message);
     } catch (SQLException failure) {
-      if (settings.scheduling() && SqlFailure.isDenied(failure)) {
+      if (settings.scheduling() && SqlFailure.isAccessDenied(failure)) {
         return false; // the account may have the right to schedule, but not to read the outbox
       }
       throw failure;
     }
   }
 
-  private static boolean mayBeDeliberate(
+  private static boolean acceptPossibleSavepointRollback(
       Connection connection, Dialect dialect, String outbox, Message message) throws SQLException {
     boolean possible = dialect.mayHaveUndoneBySavepoint(connection, OutboxTables.ROWS.name());
-    if (possible && WARNINGS.allows(outbox)) {
+    if (possible && WARNING_LIMITER.allows(outbox)) {
       log.warn(
           "Message {} for topic {} was appended to outbox {} and rolled back, but its transaction"
               + " is committed. That is correct after a rollback to a savepoint. After a caught"
               + " deadlock it is not: let that exception propagate. Logged at most once a minute",
-          UserText.escaped(message.id().orElseThrow()),
+          UserText.escape(message.id().orElseThrow()),
           message.topic(),
           outbox);
     }
@@ -235,9 +240,9 @@ public final class OutboxTransaction {
   }
 
   /** Adds the remedy to a failure if the transaction lost a conflict with another one. */
-  public static SQLException explained(
+  public static SQLException withConflictAdvice(
       SQLException failure, Dialect dialect, Supplier<String> what) {
-    return dialect.lost(failure)
+    return dialect.isConflict(failure)
         ? new SQLTransactionRollbackException(
             what.get()
                 + " lost against another transaction, which used the same key or message: roll"

@@ -15,19 +15,21 @@ final class ParkedKeys {
    * A column for {@link #isParked} in a query of {@code bowline_outbox}. It looks up only the key
    * of the row, so that its cost does not grow with the number of parked keys.
    */
-  static final String OF_ROW =
+  static final String PARKED_AFTER_ID_COLUMN =
       "(select case when p.parked_at < 0 then p.message_id else '0' end from bowline_outbox_parked"
           + " p where p.outbox = bowline_outbox.outbox and p.line_key = bowline_outbox.line_key)";
 
   /** The index for the rows of one parked key. Without it, all parked rows of the lane are read. */
-  static final OptionalIndex BY_KEY =
+  static final OptionalIndex ROWS_BY_KEY_INDEX =
       new OptionalIndex(
           "bowline_outbox_parked_rows",
           "bowline_outbox",
           "unparking a key reads the rows of all parked keys of its lane");
 
-  /** The condition of {@link #BY_KEY} on PostgreSQL, which a query must repeat literally. */
-  static final String ASIDE = " and lane < 0";
+  /**
+   * The condition of {@link #ROWS_BY_KEY_INDEX} on PostgreSQL, which a query must repeat literally.
+   */
+  static final String IN_PARKING_LANE = " and lane < 0";
 
   private ParkedKeys() {}
 
@@ -36,8 +38,8 @@ final class ParkedKeys {
     return parkedAt < 0 ? Long.parseLong(messageId) : 0;
   }
 
-  /** Whether the row with this id and this value of {@link #OF_ROW} is parked. */
-  static boolean isParked(long id, @Nullable String ofRow) {
-    return ofRow != null && id > Long.parseLong(ofRow);
+  /** Whether the row with this id and this value of {@link #PARKED_AFTER_ID_COLUMN} is parked. */
+  static boolean isParked(long id, @Nullable String parkedAfterId) {
+    return parkedAfterId != null && id > Long.parseLong(parkedAfterId);
   }
 }

@@ -22,20 +22,24 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages of one parked key as an operator reads and changes them, in one transaction. */
 public final class ParkedRows {
-  private static final String LANE =
+  private static final String SELECT_LANE =
       "select lane from bowline_outbox_parked where outbox = ? and line_key = ?";
-  private static final String OF_KEY = " where outbox = ? and lane in (?, ?) and line_key = ?";
-  private static final String ROWS =
+  private static final String WHERE_KEY = " where outbox = ? and lane in (?, ?) and line_key = ?";
+  private static final String SELECT_ROWS =
       "select id, key_number, topic, key_name from bowline_outbox where outbox %s and lane = ?"
           + " and line_key = ?";
-  private static final String MESSAGE = "select message from bowline_outbox where id = ?";
-  private static final String REPLACE = "update bowline_outbox set message = ? where id = ?";
-  private static final String NUMBER = "update bowline_outbox set key_number = ? where id = ?";
-  private static final String NOT_SENT = " and key_number >= 0";
+  private static final String SELECT_MESSAGE = "select message from bowline_outbox where id = ?";
+  private static final String REPLACE_MESSAGE =
+      "update bowline_outbox set message = ? where id = ?";
+  private static final String SET_KEY_NUMBER =
+      "update bowline_outbox set key_number = ? where id = ?";
+  private static final String AND_NEVER_SENT = " and key_number >= 0";
   private static final String DELETE = "delete from bowline_outbox where id = ?";
-  private static final String HIGHER = " and id > ? and key_number > ?";
-  private static final String SHIFT =
-      "update bowline_outbox set key_number = key_number - 1" + OF_KEY + HIGHER;
+  private static final String AND_LATER_WITH_HIGHER_NUMBER = " and id > ? and key_number > ?";
+  private static final String DECREMENT_LATER_NUMBERS =
+      "update bowline_outbox set key_number = key_number - 1"
+          + WHERE_KEY
+          + AND_LATER_WITH_HIGHER_NUMBER;
 
   private final Transaction transaction;
   private final String outbox;
@@ -50,18 +54,18 @@ public final class ParkedRows {
   /**
    * A row without its message.
    *
-   * @param number negative if the message was sent before under that number
-   * @param shown its topic and key, which may be truncated
+   * @param keyNumber negative if the message was sent before under that number
+   * @param displayKey its topic and key, which may be truncated
    */
-  private record Row(long id, long number, SequenceKey shown) {
-    static Row of(ResultSet row) throws SQLException {
+  private record Row(long id, long keyNumber, SequenceKey displayKey) {
+    static Row fromRow(ResultSet row) throws SQLException {
       return new Row(
           row.getLong(1), row.getLong(2), new SequenceKey(row.getString(3), row.getString(4)));
     }
   }
 
   private Optional<Integer> findLane() throws SQLException {
-    return transaction.first(LANE, row -> row.getInt(1), outbox, keyDigest);
+    return transaction.queryFirst(SELECT_LANE, row -> row.getInt(1), outbox, keyDigest);
   }
 
   private List<Row> readRows(String condition, int most, Object... values) throws SQLException {
@@ -72,31 +76,36 @@ public final class ParkedRows {
     // Both lanes are read by one statement, since a relay may move rows meanwhile. Each part
     // follows an index.
     List<Object> all = new ArrayList<>();
-    for (int part : List.of(lane, OutboxTables.aside(lane))) {
+    for (int part : List.of(lane, OutboxTables.parkingLaneOf(lane))) {
       Collections.addAll(all, outbox, part, keyDigest);
       Collections.addAll(all, values);
       all.add(most);
     }
     String both =
-        "(" + query(condition) + ") union all (" + query(ParkedKeys.ASIDE + condition) + ")";
-    return transaction.list(both, Row::of, all.toArray()).stream()
+        "("
+            + rowsQuery(condition)
+            + ") union all ("
+            + rowsQuery(ParkedKeys.IN_PARKING_LANE + condition)
+            + ")";
+    return transaction.queryList(both, Row::fromRow, all.toArray()).stream()
         .sorted(Comparator.comparingLong(Row::id))
         .limit(most)
         .toList();
   }
 
-  private String query(String condition) {
-    return OutboxRows.byIndex(transaction.dialect(), ROWS + condition + OutboxRows.IN_ORDER);
+  private String rowsQuery(String condition) {
+    return OutboxRows.completeLaneQuery(
+        transaction.dialect(), SELECT_ROWS + condition + OutboxRows.ORDER_BY_LANE_INDEX);
   }
 
   /** Reads the key's first messages, one query each, since they may be large. */
-  public List<OutboxRow> first(int most, long bytes) throws SQLException {
+  public List<OutboxRow> readFirstMessages(int most, long bytes) throws SQLException {
     List<OutboxRow> first = new ArrayList<>();
     long size = 0;
     for (Row row : readRows("", most)) {
       Message message = size < bytes ? readMessage(row) : null;
       if (message != null) {
-        first.add(new OutboxRow(row.id, Math.abs(row.number), message, row.number < 0));
+        first.add(new OutboxRow(row.id, Math.abs(row.keyNumber), message, row.keyNumber < 0));
         size += message.body().length;
       }
     }
@@ -105,18 +114,18 @@ public final class ParkedRows {
 
   private @Nullable Message readMessage(Row of) throws SQLException {
     return transaction
-        .first(MESSAGE, row -> OutboxCodec.decode(row.getBytes(1)), of.id)
+        .queryFirst(SELECT_MESSAGE, row -> OutboxCodec.decode(row.getBytes(1)), of.id)
         .orElse(null);
   }
 
-  private SequenceKey key(Row row) throws SQLException {
+  private SequenceKey readFullKey(Row row) throws SQLException {
     try {
       Message message = readMessage(row);
       return message == null
-          ? row.shown
+          ? row.displayKey
           : new SequenceKey(message.topic(), message.key().orElse(""));
     } catch (IllegalStateException | IllegalArgumentException unreadable) {
-      return row.shown;
+      return row.displayKey;
     }
   }
 
@@ -124,45 +133,56 @@ public final class ParkedRows {
   public boolean isNumberedBy(@Nullable String source) throws SQLException {
     List<Row> numbered = readRows(" and key_number > 0", 1);
     return numbered.isEmpty()
-        || (source != null && KeySequenceRows.last(transaction, source, key(numbered.get(0))) > 0);
+        || (source != null
+            && KeySequenceRows.readLastNumber(transaction, source, readFullKey(numbered.get(0)))
+                > 0);
   }
 
   /**
    * Replaces the refused message, or deletes it. Locks the lane, and then the counter of the key.
    *
-   * @param by the replacement; null to delete the message
+   * @param replacement the replacement; null to delete the message
    * @return false, and nothing is changed, if the key is not parked for this message
    */
-  public boolean replace(String messageId, @Nullable Message by, @Nullable String source)
+  public boolean replaceRefusedMessage(
+      String messageId, @Nullable Message replacement, @Nullable String source)
       throws SQLException {
     Integer lane = findLane().orElse(null);
     if (lane == null) {
       return false;
     }
     new OutboxLanes(transaction, outbox).lock(lane);
-    Row refused = findRefusedRow(lane, RowKey.shown(messageId));
+    Row refused = findRefusedRow(lane, RowKey.truncateName(messageId));
     if (refused == null) {
       return false;
     }
-    if (by != null) {
-      transaction.update(REPLACE, OutboxCodec.encode(by), refused.id);
+    if (replacement != null) {
+      transaction.update(REPLACE_MESSAGE, OutboxCodec.encode(replacement), refused.id);
     } else {
-      if (refused.number > 0) {
-        passOnNumber(lane, refused, source);
+      if (refused.keyNumber > 0) {
+        reassignDroppedNumber(lane, refused, source);
       }
       transaction.update(DELETE, refused.id);
     }
     return true;
   }
 
-  private void passOnNumber(int lane, Row dropped, @Nullable String source) throws SQLException {
-    List<Row> next = readRows(NOT_SENT + " and id > ?", 1, dropped.id);
-    if (!next.isEmpty() && next.get(0).number <= dropped.number) {
-      transaction.update(NUMBER, dropped.number, next.get(0).id); // the next row needs a new number
-    } else {
-      takeBack(dropped, source);
+  private void reassignDroppedNumber(int lane, Row dropped, @Nullable String source)
+      throws SQLException {
+    List<Row> next = readRows(AND_NEVER_SENT + " and id > ?", 1, dropped.id);
+    if (!next.isEmpty() && next.get(0).keyNumber <= dropped.keyNumber) {
       transaction.update(
-          SHIFT, outbox, lane, OutboxTables.aside(lane), keyDigest, dropped.id, dropped.number);
+          SET_KEY_NUMBER, dropped.keyNumber, next.get(0).id); // the next row needs a new number
+    } else {
+      decrementCounter(dropped, source);
+      transaction.update(
+          DECREMENT_LATER_NUMBERS,
+          outbox,
+          lane,
+          OutboxTables.parkingLaneOf(lane),
+          keyDigest,
+          dropped.id,
+          dropped.keyNumber);
     }
   }
 
@@ -170,7 +190,8 @@ public final class ParkedRows {
   private boolean hasNumbersOutOfOrder() throws SQLException {
     List<Row> first = readRows(" and key_number > 0", 1);
     String lower = " and id > ? and key_number between 1 and ?";
-    return !first.isEmpty() && !readRows(lower, 1, first.get(0).id, first.get(0).number).isEmpty();
+    return !first.isEmpty()
+        && !readRows(lower, 1, first.get(0).id, first.get(0).keyNumber).isEmpty();
   }
 
   /**
@@ -181,7 +202,7 @@ public final class ParkedRows {
    * @param from what the previous transaction returned; 0 for the first
    * @return the id of the row at which to continue; 0 if all are done
    */
-  long numberSome(@Nullable String source, long from) throws SQLException {
+  long renumberNextBatch(@Nullable String source, long from) throws SQLException {
     if (source == null) {
       if (hasNumbersOutOfOrder()) {
         throw new IllegalStateException(
@@ -193,17 +214,19 @@ public final class ParkedRows {
     if (from == 0 && !hasNumbersOutOfOrder() && readRows(" and key_number = 0", 1).isEmpty()) {
       return 0;
     }
-    List<Row> any = readRows(NOT_SENT, 1);
+    List<Row> any = readRows(AND_NEVER_SENT, 1);
     Message first = any.isEmpty() ? null : readMessage(any.get(0));
     if (first == null || first.key().isEmpty()) {
       return 0;
     }
     SequenceKey key = new SequenceKey(first.topic(), first.key().orElseThrow());
-    KeySequenceRows.lock(transaction, source, key); // blocks appends, so that no row is missed
-    List<Row> part = readRows(NOT_SENT + " and id >= ?", OutboxParking.AT_ONCE, from);
+    KeySequenceRows.lockCounter(
+        transaction, source, key); // blocks appends, so that no row is missed
+    List<Row> part =
+        readRows(AND_NEVER_SENT + " and id >= ?", OutboxParking.UNPARK_BATCH_ROWS, from);
     Iterator<Long> numbers = assignMissingNumbers(part, source, key).iterator();
-    transaction.batch(NUMBER, part, row -> List.of(numbers.next(), row.id));
-    return part.size() < OutboxParking.AT_ONCE ? 0 : part.get(part.size() - 1).id;
+    transaction.executeBatch(SET_KEY_NUMBER, part, row -> List.of(numbers.next(), row.id));
+    return part.size() < OutboxParking.UNPARK_BATCH_ROWS ? 0 : part.get(part.size() - 1).id;
   }
 
   /**
@@ -216,8 +239,8 @@ public final class ParkedRows {
     long highest = 0;
     for (List<Row> some = part; !some.isEmpty(); ) {
       for (Row row : some) {
-        if (row.number > highest) {
-          highest = row.number;
+        if (row.keyNumber > highest) {
+          highest = row.keyNumber;
           numbers.add(highest);
         }
       }
@@ -225,31 +248,33 @@ public final class ParkedRows {
       some =
           lacking == 0
               ? List.of()
-              : readRows(HIGHER, lacking, some.get(some.size() - 1).id, highest);
+              : readRows(
+                  AND_LATER_WITH_HIGHER_NUMBER, lacking, some.get(some.size() - 1).id, highest);
       if (!some.isEmpty()) {
-        transaction.batch(NUMBER, some, row -> List.of(0L, row.id));
+        transaction.executeBatch(SET_KEY_NUMBER, some, row -> List.of(0L, row.id));
       }
     }
-    KeySequenceRows.raise(transaction, source, key, highest);
+    KeySequenceRows.raiseCounter(transaction, source, key, highest);
     var rest = Collections.nCopies(part.size() - numbers.size(), key);
-    numbers.addAll(KeySequenceRows.assigned(transaction, source, rest));
+    numbers.addAll(KeySequenceRows.assignNextNumbers(transaction, source, rest));
     return numbers;
   }
 
   private @Nullable Row findRefusedRow(int lane, String id) throws SQLException {
-    Optional<Parked> key = new OutboxParking(transaction, outbox).find(keyDigest);
+    Optional<Parked> key = new OutboxParking(transaction, outbox).findParked(keyDigest);
     if (id.isEmpty() || !key.map(Parked::messageId).equals(Optional.of(id))) {
       return null;
     }
-    String query = query(ParkedKeys.ASIDE + " and message_id = ?");
+    String query = rowsQuery(ParkedKeys.IN_PARKING_LANE + " and message_id = ?");
     return transaction
-        .first(query, Row::of, outbox, OutboxTables.aside(lane), keyDigest, id, 1)
+        .queryFirst(query, Row::fromRow, outbox, OutboxTables.parkingLaneOf(lane), keyDigest, id, 1)
         .orElse(null);
   }
 
   /** Decrements the key's counter, whose lock blocks appends while the numbers are shifted. */
-  private void takeBack(Row dropped, @Nullable String source) throws SQLException {
-    if (source == null || !KeySequenceRows.takeBack(transaction, source, key(dropped))) {
+  private void decrementCounter(Row dropped, @Nullable String source) throws SQLException {
+    if (source == null
+        || !KeySequenceRows.decrementCounter(transaction, source, readFullKey(dropped))) {
       throw new IllegalStateException(
           "Dropping a message of outbox %s, token %s, which has a sequence number: set the source as for its relays (keySequences)"
               .formatted(outbox, HexFormat.of().formatHex(keyDigest)));

@@ -14,30 +14,31 @@ import java.util.stream.LongStream;
  */
 final class RowIdentities {
   /**
-   * The condition that a row is among the added ones, with {@link #rows} and {@link #messages} as
-   * parameters. The subqueries hide the length of the arrays, so that the planner always hashes
-   * them. Used alone in a {@code where} clause, it would become a join that may scan the table.
+   * The condition that a row is among the added ones, with {@link #rowIds} and {@link
+   * #addedMessageIds} as parameters. The subqueries hide the length of the arrays, so that the
+   * planner always hashes them. Used alone in a {@code where} clause, it would become a join that
+   * may scan the table.
    */
-  static final String CONTAIN_ROW =
+  static final String CONTAINS_ROW_CONDITION =
       "((id, message_id) in (select * from unnest((select cast(? as bigint[])),"
           + " (select cast(? as text[])))))";
 
-  private final LongStream.Builder rows = LongStream.builder();
-  private final List<String> messages = new ArrayList<>();
+  private final LongStream.Builder rowIds = LongStream.builder();
+  private final List<String> addedMessageIds = new ArrayList<>();
 
   /** Whether column {@code message_id} holds this id unchanged. */
   static boolean fitsColumn(String messageId) {
-    return RowKey.shown(messageId).equals(messageId);
+    return RowKey.truncateName(messageId).equals(messageId);
   }
 
   /** Adds the rows whose message ids fit column {@code message_id}, and returns the others. */
-  Map<Long, String> add(Map<Long, String> messageIds) {
+  Map<Long, String> addIfIdFitsColumn(Map<Long, String> messageIds) {
     Map<Long, String> others = new HashMap<>();
     messageIds.forEach(
         (row, message) -> {
           if (fitsColumn(message)) {
-            rows.add(row);
-            messages.add(message);
+            rowIds.add(row);
+            addedMessageIds.add(message);
           } else {
             others.put(row, message);
           }
@@ -46,11 +47,11 @@ final class RowIdentities {
   }
 
   /** The ids of the added rows. May be called only once. */
-  long[] rows() {
-    return rows.build().toArray();
+  long[] rowIds() {
+    return rowIds.build().toArray();
   }
 
-  String[] messages() {
-    return messages.toArray(String[]::new);
+  String[] messageIds() {
+    return addedMessageIds.toArray(String[]::new);
   }
 }

@@ -27,21 +27,22 @@ public final class ScheduledRows {
       "insert into bowline_outbox_scheduled (message_key, outbox, lane, line_key, topic, key_name,"
           + " message_id, message_size, message, due_at, scheduled_at)"
           + " values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, %s)";
-  private static final String MOVE =
+  private static final String UPDATE_DUE_TIME =
       "update bowline_outbox_scheduled set due_at = ?, scheduled_at = %s where message_key = ?";
   static final String DELETE = "delete from bowline_outbox_scheduled where message_key = ?";
-  private static final String DUE_AT =
+  private static final String SELECT_DUE_TIME =
       "select due_at from bowline_outbox_scheduled where message_key = ?";
 
   /** Orders scheduled rows like their index. */
-  static final String IN_ORDER = " order by outbox, due_at, id";
+  static final String ORDER_BY_DUE_TIME = " order by outbox, due_at, id";
 
-  static final String FIRST =
-      "select due_at, scheduled_at, %s from bowline_outbox_scheduled where outbox = ?" + IN_ORDER;
-  private static final String LIST =
+  static final String SELECT_EARLIEST_DUE =
+      "select due_at, scheduled_at, %s from bowline_outbox_scheduled where outbox = ?"
+          + ORDER_BY_DUE_TIME;
+  private static final String LIST_SCHEDULED =
       "select message_id, topic, key_name, due_at from bowline_outbox_scheduled where outbox = ?"
-          + IN_ORDER;
-  private static final String ROWS =
+          + ORDER_BY_DUE_TIME;
+  private static final String SELECT_ROWS_TO_COUNT =
       "select 1 as one from bowline_outbox_scheduled where outbox = ?";
 
   private final Transaction transaction;
@@ -52,7 +53,7 @@ public final class ScheduledRows {
     this.outbox = outbox;
   }
 
-  private byte[] key(String id) {
+  private byte[] rowKey(String id) {
     return RowKey.of(outbox, id);
   }
 
@@ -67,24 +68,25 @@ public final class ScheduledRows {
     String id = message.id().orElseThrow();
     if (source != null && message.key().isPresent()) {
       SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
-      KeySequenceRows.create(transaction, source, key);
+      KeySequenceRows.createCounterIfMissing(transaction, source, key);
     }
     byte[] encoded = OutboxCodec.encode(message);
     boolean inserted =
         transaction.insertIfAbsent(
-            transaction.onLatestRows(INSERT.formatted(transaction.dialect().millis())),
-            key(id),
+            transaction.withoutSnapshotCheck(
+                INSERT.formatted(transaction.dialect().nowMillisSql())),
+            rowKey(id),
             outbox,
             OutboxMessages.lane(message),
             OutboxMessages.keyDigest(message),
-            RowKey.shown(message.topic()),
-            RowKey.shown(message.key().orElse("")),
-            RowKey.shown(id),
+            RowKey.truncateName(message.topic()),
+            RowKey.truncateName(message.key().orElse("")),
+            RowKey.truncateName(id),
             encoded.length,
             encoded,
             due);
     if (!inserted) {
-      throw ScheduledSends.idInUse(outbox, RowKey.shown(id));
+      throw ScheduledSends.idInUseError(outbox, RowKey.truncateName(id));
     }
     return id;
   }
@@ -92,44 +94,53 @@ public final class ScheduledRows {
   public boolean reschedule(String id, long due) throws SQLException {
     // Some drivers do not count rows whose values did not change.
     return transaction.update(
-                transaction.onLatestRows(MOVE.formatted(transaction.dialect().millis())),
+                transaction.withoutSnapshotCheck(
+                    UPDATE_DUE_TIME.formatted(transaction.dialect().nowMillisSql())),
                 due,
-                key(id))
+                rowKey(id))
             > 0
         || transaction
-            .first(transaction.onLatestRows(DUE_AT + " for update"), row -> row.getLong(1), key(id))
+            .queryFirst(
+                transaction.withoutSnapshotCheck(SELECT_DUE_TIME + " for update"),
+                row -> row.getLong(1),
+                rowKey(id))
             .equals(Optional.of(due));
   }
 
   public boolean cancel(String id) throws SQLException {
-    return transaction.update(transaction.onLatestRows(DELETE), key(id)) > 0;
+    return transaction.update(transaction.withoutSnapshotCheck(DELETE), rowKey(id)) > 0;
   }
 
-  public Optional<Instant> dueAt(String id) throws SQLException {
-    return transaction.first(DUE_AT, row -> Instant.ofEpochMilli(row.getLong(1)), key(id));
+  public Optional<Instant> findDueTime(String id) throws SQLException {
+    return transaction.queryFirst(
+        SELECT_DUE_TIME, row -> Instant.ofEpochMilli(row.getLong(1)), rowKey(id));
   }
 
-  public List<Scheduled> first(int most) throws SQLException {
-    return transaction.limit(LIST, ScheduledRows::scheduled, outbox, most);
+  public List<Scheduled> listEarliestDue(int most) throws SQLException {
+    return transaction.queryWithLimit(LIST_SCHEDULED, ScheduledRows::readScheduled, outbox, most);
   }
 
-  private static Scheduled scheduled(ResultSet row) throws SQLException {
+  private static Scheduled readScheduled(ResultSet row) throws SQLException {
     return new Scheduled(
         row.getString(1), row.getString(2), row.getString(3), Instant.ofEpochMilli(row.getLong(4)));
   }
 
-  long count(long most) throws SQLException {
-    return transaction.count(ROWS, outbox, most);
+  long countUpTo(long most) throws SQLException {
+    return transaction.countWithLimit(SELECT_ROWS_TO_COUNT, outbox, most);
   }
 
-  Duration overdue() throws SQLException {
-    transaction.useIndexes();
+  Duration readOverdueTime() throws SQLException {
+    transaction.forceIndexes();
     String first =
-        transaction.dialect().limit(FIRST.formatted(transaction.dialect().millis()), "1");
-    return transaction.first(first, ScheduledRows::overdue, outbox).orElse(Duration.ZERO);
+        transaction
+            .dialect()
+            .withLimit(SELECT_EARLIEST_DUE.formatted(transaction.dialect().nowMillisSql()), "1");
+    return transaction
+        .queryFirst(first, ScheduledRows::toOverdueTime, outbox)
+        .orElse(Duration.ZERO);
   }
 
-  private static Duration overdue(ResultSet row) throws SQLException {
+  private static Duration toOverdueTime(ResultSet row) throws SQLException {
     long due = row.getLong(1);
     long now = row.getLong(3);
     return due < now

@@ -27,32 +27,32 @@ import java.util.function.Predicate;
 
 /** The sent messages of an outbox, in one transaction. */
 public final class SentRows {
-  private static final String FILE =
+  private static final String COPY_TO_SENT =
       "insert into bowline_outbox_sent (outbox, lane, line_key, key_number, topic, key_name,"
           + " message_id, message, appended_at, sent_at) select outbox,"
           + " case when lane < 0 then -1 - lane else lane end, line_key, abs(key_number), topic,"
           + " key_name, message_id, message, appended_at, %s from %s order by id";
-  static final String OF_KEY =
+  static final String LOCK_SENT_BY_KEY =
       "select id, key_number, message_id, topic from bowline_outbox_sent where outbox = ?"
           + " and line_key = ? and lane in (?, ?) and key_number between ? and ?"
           + " order by key_number, id for update";
-  private static final String KEPT_OF_ID =
+  private static final String SELECT_SENT_BY_ID =
       "select id, key_number, message_id, topic from bowline_outbox_sent where outbox = ?"
           + " and message_id in (%s) order by id";
-  static final String OF_ID = KEPT_OF_ID + " for update";
-  private static final String WAITING_OF_KEY =
+  static final String LOCK_SENT_BY_ID = SELECT_SENT_BY_ID + " for update";
+  private static final String SELECT_WAITING_BY_KEY =
       "select id, abs(key_number), message_id, topic from bowline_outbox where outbox = ?"
           + " and line_key = ? and lane in (?, ?) and abs(key_number) between ? and ? order by id";
-  private static final String WAITING_OF_ID =
+  private static final String SELECT_WAITING_BY_ID =
       "select id, abs(key_number), message_id, topic from bowline_outbox where outbox = ?"
           + " and message_id in (%s) order by id";
-  private static final String AGAIN =
+  private static final String COPY_BACK_TO_OUTBOX =
       "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name,"
           + " message_id, message, appended_at) select outbox, lane, line_key, -key_number, topic,"
           + " key_name, message_id, message, %s from bowline_outbox_sent where id = ?";
-  private static final String REMOVE = "delete from bowline_outbox_sent where id in (%s)";
+  private static final String DELETE_SENT = "delete from bowline_outbox_sent where id in (%s)";
 
-  private static final String BETWEEN =
+  private static final String SELECT_SENT_BETWEEN =
       "select message_id from bowline_outbox_sent where outbox = ? and sent_at >= ? and sent_at < ?"
           + " and topic = ? order by sent_at, id";
 
@@ -71,11 +71,11 @@ public final class SentRows {
     this.outbox = outbox;
   }
 
-  private record Row(long id, long number, String messageId, String topic) {}
+  private record Row(long id, long keyNumber, String messageId, String topic) {}
 
   /** A query for messages, either among the sent or among the waiting ones. */
   private interface Search {
-    List<Row> in(boolean sent) throws SQLException;
+    List<Row> findRows(boolean sent) throws SQLException;
   }
 
   /**
@@ -83,16 +83,21 @@ public final class SentRows {
    * resent in that order. The same transaction deletes the originals.
    */
   void copyFromOutbox(List<Long> ids) throws SQLException {
-    String copy = FILE.formatted(transaction.dialect().millis(), "bowline_outbox where id in (%s)");
-    IdList.update(transaction, copy, ids.stream().sorted().toList());
+    String copy =
+        COPY_TO_SENT.formatted(
+            transaction.dialect().nowMillisSql(), "bowline_outbox where id in (%s)");
+    IdList.updateInParts(transaction, copy, ids.stream().sorted().toList());
   }
 
   /**
    * A statement that runs a deletion from the outbox, and copies its rows as {@link
    * #copyFromOutbox} does.
    */
-  static String withCopy(Dialect dialect, String delete) {
-    return "with gone as (" + delete + " returning *) " + FILE.formatted(dialect.millis(), "gone");
+  static String deleteAndCopySql(Dialect dialect, String delete) {
+    return "with gone as ("
+        + delete
+        + " returning *) "
+        + COPY_TO_SENT.formatted(dialect.nowMillisSql(), "gone");
   }
 
   public Resent<Long> resend(String topic, KeyNumbers numbers) throws SQLException {
@@ -101,62 +106,65 @@ public final class SentRows {
     for (long number = numbers.from(); number <= numbers.to(); number++) {
       left.add(number);
     }
-    Search search = sent -> readRowsOfKey(sent ? OF_KEY : WAITING_OF_KEY, keyDigest, numbers);
+    Search search =
+        sent -> readRowsOfKey(sent ? LOCK_SENT_BY_KEY : SELECT_WAITING_BY_KEY, keyDigest, numbers);
     List<Row> resent = new ArrayList<>();
     List<Row> waiting = new ArrayList<>();
     requeue(search, resent, waiting);
-    resent.forEach(row -> left.remove(row.number));
-    waiting.forEach(row -> left.remove(row.number));
-    return new Resent<>(ids(resent), ids(waiting), List.copyOf(left));
+    resent.forEach(row -> left.remove(row.keyNumber));
+    waiting.forEach(row -> left.remove(row.keyNumber));
+    return new Resent<>(messageIdsOf(resent), messageIdsOf(waiting), List.copyOf(left));
   }
 
   public Resent<String> resend(List<String> messageIds) throws SQLException {
-    return resend(messageIds, row -> true);
+    return resendMatching(messageIds, row -> true);
   }
 
   /** Resends messages by id, except copies with the same ids that were sent to other topics. */
   public Resent<String> resend(String topic, List<String> messageIds) throws SQLException {
-    return resend(messageIds, row -> row.topic.equals(RowKey.shown(topic)));
+    return resendMatching(messageIds, row -> row.topic.equals(RowKey.truncateName(topic)));
   }
 
-  private Resent<String> resend(List<String> messageIds, Predicate<Row> wanted)
+  private Resent<String> resendMatching(List<String> messageIds, Predicate<Row> wanted)
       throws SQLException {
     Set<String> left = new LinkedHashSet<>(messageIds);
     List<Row> resent = new ArrayList<>();
     List<Row> waiting = new ArrayList<>();
     requeue(
         sent ->
-            readRowsOfIds(sent ? OF_ID : WAITING_OF_ID, messageIds).stream()
+            readRowsOfIds(sent ? LOCK_SENT_BY_ID : SELECT_WAITING_BY_ID, messageIds).stream()
                 .filter(wanted)
                 .toList(),
         resent,
         waiting);
-    Set<String> found = new LinkedHashSet<>(ids(resent));
-    found.addAll(ids(waiting));
-    left.removeIf(id -> found.contains(RowKey.shown(id)));
-    return new Resent<>(ids(resent), ids(waiting), List.copyOf(left));
+    Set<String> found = new LinkedHashSet<>(messageIdsOf(resent));
+    found.addAll(messageIdsOf(waiting));
+    left.removeIf(id -> found.contains(RowKey.truncateName(id)));
+    return new Resent<>(messageIdsOf(resent), messageIdsOf(waiting), List.copyOf(left));
   }
 
-  public List<String> between(String topic, Instant from, Instant until, int most)
+  public List<String> findIdsSentBetween(String topic, Instant from, Instant until, int most)
       throws SQLException {
-    return transaction.limit(
-        BETWEEN,
+    return transaction.queryWithLimit(
+        SELECT_SENT_BETWEEN,
         row -> row.getString(1),
         outbox,
         from.toEpochMilli(),
         until.toEpochMilli(),
-        RowKey.shown(topic),
+        RowKey.truncateName(topic),
         most);
   }
 
   /** Sorts ids by the order in which they were sent; those that are not kept come last. */
-  public List<String> sortBySending(List<String> messageIds) throws SQLException {
+  public List<String> sortBySendOrder(List<String> messageIds) throws SQLException {
     Map<String, Long> sent = new HashMap<>();
-    for (Row row : readRowsOfIds(KEPT_OF_ID, messageIds)) {
+    for (Row row : readRowsOfIds(SELECT_SENT_BY_ID, messageIds)) {
       sent.putIfAbsent(row.messageId, row.id);
     }
     return messageIds.stream()
-        .sorted(Comparator.comparingLong(id -> sent.getOrDefault(RowKey.shown(id), Long.MAX_VALUE)))
+        .sorted(
+            Comparator.comparingLong(
+                id -> sent.getOrDefault(RowKey.truncateName(id), Long.MAX_VALUE)))
         .toList();
   }
 
@@ -165,64 +173,65 @@ public final class SentRows {
    * message that a relay moves between the first two queries is found by the third.
    */
   private void requeue(Search search, List<Row> resent, List<Row> waiting) throws SQLException {
-    List<Row> first = search.in(true);
-    List<Row> there = search.in(false);
+    List<Row> first = search.findRows(true);
+    List<Row> there = search.findRows(false);
     resent.addAll(first);
     waiting.addAll(there);
     if (dryRun) {
       return;
     }
-    moveBack(first);
-    Set<String> known = new LinkedHashSet<>(ids(there));
-    List<Row> late = new ArrayList<>(search.in(true));
+    moveBackToOutbox(first);
+    Set<String> known = new LinkedHashSet<>(messageIdsOf(there));
+    List<Row> late = new ArrayList<>(search.findRows(true));
     late.removeIf(row -> known.contains(row.messageId));
-    moveBack(late);
+    moveBackToOutbox(late);
     resent.addAll(late);
   }
 
-  private static List<String> ids(List<Row> rows) {
+  private static List<String> messageIdsOf(List<Row> rows) {
     return rows.stream().map(Row::messageId).toList();
   }
 
   private List<Row> readRowsOfKey(String sql, byte[] keyDigest, KeyNumbers numbers)
       throws SQLException {
     int lane = Lanes.of(numbers.key(), OutboxMessages.LANES);
-    int aside = OutboxTables.aside(lane);
-    return transaction.list(
-        sql, SentRows::row, outbox, keyDigest, lane, aside, numbers.from(), numbers.to());
+    int aside = OutboxTables.parkingLaneOf(lane);
+    return transaction.queryList(
+        sql, SentRows::readRow, outbox, keyDigest, lane, aside, numbers.from(), numbers.to());
   }
 
   /** Finds rows by exact message id, since some collations treat different letters as equal. */
   private List<Row> readRowsOfIds(String sql, List<String> messageIds) throws SQLException {
     Set<String> shown = new LinkedHashSet<>();
-    messageIds.forEach(id -> shown.add(RowKey.shown(id)));
-    List<Row> all = IdList.list(transaction, sql, SentRows::row, List.copyOf(shown), outbox);
+    messageIds.forEach(id -> shown.add(RowKey.truncateName(id)));
+    List<Row> all =
+        IdList.queryInParts(transaction, sql, SentRows::readRow, List.copyOf(shown), outbox);
     all.removeIf(row -> !shown.contains(row.messageId));
     return all;
   }
 
-  private static Row row(ResultSet row) throws SQLException {
+  private static Row readRow(ResultSet row) throws SQLException {
     return new Row(row.getLong(1), row.getLong(2), row.getString(3), row.getString(4));
   }
 
   /** Moves sent rows back into the outbox one by one, so that the new ids keep the list's order. */
-  private void moveBack(List<Row> rows) throws SQLException {
+  private void moveBackToOutbox(List<Row> rows) throws SQLException {
     if (rows.isEmpty()) {
       return;
     }
-    String again = AGAIN.formatted(transaction.dialect().millis());
+    String again = COPY_BACK_TO_OUTBOX.formatted(transaction.dialect().nowMillisSql());
     try (PreparedStatement insert = transaction.prepare(again)) {
       for (Row row : rows) {
         insert.setLong(1, row.id);
         insert.executeUpdate(); // MariaDB's driver cannot batch such inserts
       }
     }
-    IdList.update(transaction, REMOVE, rows.stream().map(Row::id).toList());
+    IdList.updateInParts(transaction, DELETE_SENT, rows.stream().map(Row::id).toList());
   }
 
   /** The sent rows of an outbox, for the purge by age. */
-  public static AgedRows aged(String outbox) {
-    return AgedRows.of(OutboxTables.SENT.name(), Time.millis("sent_at"), "id")
+  public static AgedRows purgeableRows(String outbox) {
+    return AgedRows.of(OutboxTables.SENT.name(), Time.millisColumn("sent_at"), "id")
         .where("outbox = ?", outbox);
   }
 }

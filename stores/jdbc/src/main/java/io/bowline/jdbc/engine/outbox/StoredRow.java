@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param row null if the message cannot be decoded
  */
-record StoredRow(long id, @Nullable OutboxRow row, String failure) {
+record StoredRow(long id, @Nullable OutboxRow row, String decodingError) {
   /** Selects rows by id. The order makes PostgreSQL use the primary key despite its statistics. */
-  static final String BY_ID =
+  static final String SELECT_BY_IDS =
       "select id, key_number, message from bowline_outbox where id in (%s) order by id";
 
   /**
@@ -26,7 +26,7 @@ record StoredRow(long id, @Nullable OutboxRow row, String failure) {
    *
    * @param number the key number; negative if the message was sent before under that number
    */
-  static StoredRow of(long id, long number, byte[] message) {
+  static StoredRow decode(long id, long number, byte[] message) {
     try {
       return new StoredRow(
           id, new OutboxRow(id, Math.abs(number), OutboxCodec.decode(message), number < 0), "");
@@ -36,9 +36,14 @@ record StoredRow(long id, @Nullable OutboxRow row, String failure) {
   }
 
   /** Reads rows by id; rows that no longer exist are left out. */
-  static Map<Long, StoredRow> fetch(Transaction transaction, List<Long> ids) throws SQLException {
+  static Map<Long, StoredRow> fetchByIds(Transaction transaction, List<Long> ids)
+      throws SQLException {
     Map<Long, StoredRow> rows = new HashMap<>();
-    IdList.list(transaction, BY_ID, row -> of(row.getLong(1), row.getLong(2), row.getBytes(3)), ids)
+    IdList.queryInParts(
+            transaction,
+            SELECT_BY_IDS,
+            row -> decode(row.getLong(1), row.getLong(2), row.getBytes(3)),
+            ids)
         .forEach(row -> rows.put(row.id, row));
     return rows;
   }

@@ -23,19 +23,19 @@ import java.util.Map;
  * of a long queue.
  */
 final class FirstMessages {
-  private static final int QUEUES_AT_ONCE = 32;
+  private static final int MAX_QUEUES_PER_QUERY = 32;
 
-  private static final String RANGE =
+  private static final String SELECT_RANGE =
       "select %s, queue_key from bowline_retry_message"
           + " where queue_key = ? and row_id between ? and ?";
 
-  private static final String DELETE =
+  private static final String DELETE_RANGE =
       "delete from bowline_retry_message where queue_key = ? and row_id between ? and ?";
 
   private final Transaction transaction;
   private final Limits limits;
   private long bytesLeft;
-  private boolean tookOne;
+  private boolean hasSelectedMessage;
 
   /** The messages of a queue up to this row. */
   record Range(LockedQueue queue, long lastRow) {}
@@ -49,7 +49,7 @@ final class FirstMessages {
   }
 
   /** The most messages that fit into these bytes, if the first one always does. */
-  static long mostIn(long bytes) {
+  static long maxMessagesIn(long bytes) {
     return Math.max(1, bytes / StoredMessage.OVERHEAD);
   }
 
@@ -57,18 +57,18 @@ final class FirstMessages {
    * Selects the first messages of these locked queues, queue by queue, until the lease's limits are
    * reached.
    */
-  List<Range> fitting(List<LockedQueue> queues) throws SQLException {
+  List<Range> selectWithinLimits(List<LockedQueue> queues) throws SQLException {
     List<Range> fitting = new ArrayList<>();
-    for (List<LockedQueue> some : IdList.parts(queues, QUEUES_AT_ONCE)) {
-      Map<String, List<Size>> sizes = sizes(some);
+    for (List<LockedQueue> some : IdList.partition(queues, MAX_QUEUES_PER_QUERY)) {
+      Map<String, List<Size>> sizes = readSizesByQueue(some);
       for (LockedQueue queue : some) {
         List<Size> ofQueue = sizes.get(queue.id);
         if (ofQueue == null) { // the queue's first messages were deleted manually
-          MessageRows.findFirst(transaction, queue);
+          MessageRows.refreshFirstRow(transaction, queue);
           KeyRows.save(transaction, List.of(queue));
           continue;
         }
-        long lastRow = take(ofQueue);
+        long lastRow = takeWhileBytesFit(ofQueue);
         if (lastRow == 0) {
           return fitting;
         }
@@ -78,28 +78,31 @@ final class FirstMessages {
     return fitting;
   }
 
-  private Map<String, List<Size>> sizes(List<LockedQueue> queues) throws SQLException {
-    return query(
+  private Map<String, List<Size>> readSizesByQueue(List<LockedQueue> queues) throws SQLException {
+    return queryRanges(
         transaction,
         "row_id, message_size",
         row -> new Size(row.getLong(1), StoredMessage.OVERHEAD + row.getLong(2)),
-        queues.stream().map(this::wanted).toList());
+        queues.stream().map(this::candidateRange).toList());
   }
 
-  private Range wanted(LockedQueue queue) {
-    long most = queue.reason.isEmpty() ? Math.min(limits.messagesOfQueue(), mostIn(bytesLeft)) : 1;
+  private Range candidateRange(LockedQueue queue) {
+    long most =
+        queue.waitReason.isEmpty()
+            ? Math.min(limits.messagesOfQueue(), maxMessagesIn(bytesLeft))
+            : 1;
     return new Range(queue, queue.firstRow + most - 1);
   }
 
   /** Takes the messages that fit, and returns the row of the last one; 0 if there is none. */
-  private long take(List<Size> sizes) {
+  private long takeWhileBytesFit(List<Size> sizes) {
     sizes.sort(comparingLong(Size::row));
     long lastRow = 0;
     for (Size size : sizes) {
-      if (tookOne && size.bytes > bytesLeft) {
+      if (hasSelectedMessage && size.bytes > bytesLeft) {
         break;
       }
-      tookOne = true;
+      hasSelectedMessage = true;
       bytesLeft -= size.bytes;
       lastRow = size.row;
     }
@@ -107,17 +110,17 @@ final class FirstMessages {
   }
 
   /** Reads these messages. It leaves out a queue that another member has taken over and drained. */
-  static List<Leased> read(Transaction transaction, List<Range> ranges) throws SQLException {
-    transaction.useIndexes();
+  static List<Leased> readRanges(Transaction transaction, List<Range> ranges) throws SQLException {
+    transaction.forceIndexes();
     List<Leased> leased = new ArrayList<>();
-    for (List<Range> some : IdList.parts(ranges, QUEUES_AT_ONCE)) {
+    for (List<Range> some : IdList.partition(ranges, MAX_QUEUES_PER_QUERY)) {
       Map<String, List<StoredMessage>> read =
-          query(transaction, MessageRows.MESSAGE, MessageRows::read, some);
+          queryRanges(transaction, MessageRows.MESSAGE_COLUMNS, MessageRows::readMessage, some);
       for (Range range : some) {
         List<StoredMessage> messages = read.get(range.queue.id);
         if (messages != null) {
           messages.sort(comparingLong(StoredMessage::row));
-          leased.add(new Leased(range.queue.id, range.queue.reason, messages));
+          leased.add(new Leased(range.queue.id, range.queue.waitReason, messages));
         }
       }
     }
@@ -125,39 +128,42 @@ final class FirstMessages {
   }
 
   /** Deletes these messages, and notes which ones are the first now. */
-  static void delete(Transaction transaction, List<Range> ranges) throws SQLException {
-    transaction.batch(
-        DELETE, ranges, one -> List.of(one.queue.key, one.queue.firstRow, one.lastRow));
+  static void deleteRanges(Transaction transaction, List<Range> ranges) throws SQLException {
+    transaction.executeBatch(
+        DELETE_RANGE, ranges, one -> List.of(one.queue.rowKey, one.queue.firstRow, one.lastRow));
     List<Range> next = new ArrayList<>();
     for (Range range : ranges) {
-      range.queue.messages -= range.lastRow - range.queue.firstRow + 1;
+      range.queue.messageCount -= range.lastRow - range.queue.firstRow + 1;
       range.queue.firstRow = range.lastRow + 1;
-      if (range.queue.messages > 0) {
+      if (range.queue.messageCount > 0) {
         next.add(new Range(range.queue, range.queue.firstRow));
       }
     }
-    for (List<Range> some : IdList.parts(next, QUEUES_AT_ONCE)) {
-      Map<String, List<Long>> times = query(transaction, "stored_at", row -> row.getLong(1), some);
+    for (List<Range> some : IdList.partition(next, MAX_QUEUES_PER_QUERY)) {
+      Map<String, List<Long>> times =
+          queryRanges(transaction, "stored_at", row -> row.getLong(1), some);
       for (Range range : some) {
         List<Long> time = times.get(range.queue.id);
         if (time == null) { // the queue's next message was deleted manually
-          MessageRows.findFirst(transaction, range.queue);
+          MessageRows.refreshFirstRow(transaction, range.queue);
         } else {
-          range.queue.firstStoredAt = time.get(0);
+          range.queue.firstStoredAtMillis = time.get(0);
         }
       }
     }
   }
 
   /** Reads all ranges in one query, and returns the rows by queue id, in any order. */
-  private static <T> Map<String, List<T>> query(
+  private static <T> Map<String, List<T>> queryRanges(
       Transaction transaction, String columns, RowReader<T> reader, List<Range> ranges)
       throws SQLException {
     Map<String, List<T>> byQueue = new HashMap<>();
     List<Object> values = new ArrayList<>();
-    ranges.forEach(one -> values.addAll(List.of(one.queue.key, one.queue.firstRow, one.lastRow)));
-    transaction.list(
-        String.join(" union all ", Collections.nCopies(ranges.size(), RANGE.formatted(columns))),
+    ranges.forEach(
+        one -> values.addAll(List.of(one.queue.rowKey, one.queue.firstRow, one.lastRow)));
+    transaction.queryList(
+        String.join(
+            " union all ", Collections.nCopies(ranges.size(), SELECT_RANGE.formatted(columns))),
         row -> {
           String id = HexFormat.of().formatHex(row.getBytes("queue_key"));
           return byQueue.computeIfAbsent(id, any -> new ArrayList<>()).add(reader.read(row));

@@ -9,32 +9,37 @@ import java.util.UUID;
 final class Group {
   final String topic;
   final String name;
-  final byte[] key;
-  private final String prefix;
+  final byte[] groupKey;
+  private final String groupKeyHex;
 
   Group(String topic, String name) {
     this.topic = topic;
     this.name = name;
-    this.key = WholeText.key(topic, name);
-    this.prefix = HexFormat.of().formatHex(key);
+    this.groupKey = WholeText.rowKeyOf(topic, name);
+    this.groupKeyHex = HexFormat.of().formatHex(groupKey);
   }
 
   byte[] laneKey(int lane) {
-    return RowKey.of(prefix, lane);
+    return RowKey.of(groupKeyHex, lane);
   }
 
   /** The id of the queue of a key: its {@code queue_key} in hexadecimal digits. */
-  String queue(int lane, String messageKey) {
-    return HexFormat.of().formatHex(WholeText.key(prefix, Integer.toString(lane), messageKey));
+  String queueId(int lane, String messageKey) {
+    return HexFormat.of()
+        .formatHex(WholeText.rowKeyOf(groupKeyHex, Integer.toString(lane), messageKey));
   }
 
   /** The id of a new queue for a message without a key. */
-  String queueAlone() {
-    return HexFormat.of().formatHex(RowKey.of(prefix, UUID.randomUUID()));
+  String newKeylessQueueId() {
+    return HexFormat.of().formatHex(RowKey.of(groupKeyHex, UUID.randomUUID()));
   }
 
   @Override
   public String toString() {
-    return "group " + RowKey.shown(name) + " of " + RowKey.shown(topic) + " in the retry store";
+    return "group "
+        + RowKey.truncateName(name)
+        + " of "
+        + RowKey.truncateName(topic)
+        + " in the retry store";
   }
 }

@@ -23,38 +23,38 @@ import org.jspecify.annotations.Nullable;
 
 /** The rows of {@code bowline_retry_key}: one for each queue. */
 public final class KeyRows {
-  private static final String STATE =
+  private static final String STATE_COLUMNS =
       "messages, first_row, last_row, first_stored_at, due_at, token, whole_reason, queue_key";
 
   public static final Table TABLE =
       new Table(
           "bowline_retry_key",
-          "group_key, lane_key, lane, key_name, whole_key, entered, " + STATE,
+          "group_key, lane_key, lane, key_name, whole_key, entered, " + STATE_COLUMNS,
           Script.RETRY);
 
   /**
    * Stays below 1,000, since MariaDB turns a list of that many values into a join, which may lock
    * other rows and in any order.
    */
-  private static final int LOCKED_AT_ONCE = 512;
+  private static final int MAX_LOCKS_PER_QUERY = 512;
 
-  private static final String LOCK =
+  private static final String LOCK_QUEUES =
       "select "
-          + STATE
+          + STATE_COLUMNS
           + " from bowline_retry_key where queue_key in (%s) order by queue_key for update";
 
   /**
    * H2 skips parked keys only with the lower bound, and reads in the order of an index only if all
    * its columns are named.
    */
-  private static final String DUE =
+  private static final String SELECT_DUE =
       "select %s from bowline_retry_key where group_key = ? and due_at between ? and %s"
           + " order by group_key, due_at";
 
-  private static final String ENTERED =
+  private static final String SELECT_KEYS_CREATED_AFTER =
       "select whole_key from bowline_retry_key where lane_key = ? and entered > ?"
           + " and whole_key is not null";
-  private static final String OF_LANES =
+  private static final String SELECT_KEYS_OF_LANES =
       "select lane, whole_key from bowline_retry_key where lane_key in (%s) and whole_key is not"
           + " null";
   private static final String INSERT =
@@ -68,76 +68,81 @@ public final class KeyRows {
    * A queue that has no row yet.
    *
    * @param key null for a message without one
-   * @param entered the version of the lane
+   * @param laneVersion the version of the lane
    */
-  record Created(LockedQueue queue, @Nullable String key, long entered) {}
+  record Created(LockedQueue queue, @Nullable String key, long laneVersion) {}
 
   private KeyRows() {}
 
   /** Locks the queues with these ids, and returns the existing ones by id. */
-  static Map<String, LockedQueue> lock(Transaction transaction, Collection<String> ids)
+  static Map<String, LockedQueue> lockQueues(Transaction transaction, Collection<String> ids)
       throws SQLException {
     List<byte[]> ascending = ids.stream().sorted().map(HexFormat.of()::parseHex).toList();
     Map<String, LockedQueue> locked = new TreeMap<>();
-    for (List<byte[]> some : IdList.parts(ascending, LOCKED_AT_ONCE)) {
-      IdList.list(transaction, LOCK, KeyRows::read, some).forEach(one -> locked.put(one.id, one));
+    for (List<byte[]> some : IdList.partition(ascending, MAX_LOCKS_PER_QUERY)) {
+      IdList.queryInParts(transaction, LOCK_QUEUES, KeyRows::readQueue, some)
+          .forEach(one -> locked.put(one.id, one));
     }
     return locked;
   }
 
   static Optional<Long> firstDueAt(Transaction transaction, Group group) throws SQLException {
-    String query = transaction.dialect().limit(DUE.formatted("due_at", "?"), "1");
-    return transaction.first(query, row -> row.getLong(1), group.key, 0L, Long.MAX_VALUE);
+    String query = transaction.dialect().withLimit(SELECT_DUE.formatted("due_at", "?"), "1");
+    return transaction.queryFirst(query, row -> row.getLong(1), group.groupKey, 0L, Long.MAX_VALUE);
   }
 
   /**
    * Whether any queue is due, by one query that locks nothing. The time comes from a subquery,
    * since PostgreSQL would not use an index otherwise.
    */
-  static boolean anyIsDue(Transaction transaction, Group group, long start) throws SQLException {
-    String query = DUE.formatted("due_at", "(select " + transaction.dialect().millis() + ")");
+  static boolean hasDueQueue(Transaction transaction, Group group, long start) throws SQLException {
+    String query =
+        SELECT_DUE.formatted("due_at", "(select " + transaction.dialect().nowMillisSql() + ")");
     return transaction
-        .first(transaction.dialect().limit(query, "1"), row -> 1, group.key, start)
+        .queryFirst(transaction.dialect().withLimit(query, "1"), row -> 1, group.groupKey, start)
         .isPresent();
   }
 
   /** Locks the queues that have been due for longest, and waits for none that is locked. */
   static List<LockedQueue> lockDue(
       Transaction transaction, Group group, long start, long now, long most) throws SQLException {
-    String query = transaction.dialect().limit(DUE.formatted(STATE, "?"));
-    return transaction.list(
-        query + " for update skip locked", KeyRows::read, group.key, start, now, most);
+    String query = transaction.dialect().withLimit(SELECT_DUE.formatted(STATE_COLUMNS, "?"));
+    return transaction.queryList(
+        query + " for update skip locked", KeyRows::readQueue, group.groupKey, start, now, most);
   }
 
-  private static LockedQueue read(ResultSet row) throws SQLException {
+  private static LockedQueue readQueue(ResultSet row) throws SQLException {
     LockedQueue queue = new LockedQueue(HexFormat.of().formatHex(row.getBytes(8)));
-    queue.messages = row.getLong(1);
+    queue.messageCount = row.getLong(1);
     queue.firstRow = row.getLong(2);
     queue.lastRow = row.getLong(3);
-    queue.firstStoredAt = row.getLong(4);
-    queue.dueAt = row.getObject(5, Long.class);
-    queue.token = row.getObject(6, Long.class);
-    queue.reason = WholeText.read(row.getBytes(7));
+    queue.firstStoredAtMillis = row.getLong(4);
+    queue.dueAtMillis = row.getObject(5, Long.class);
+    queue.leaseToken = row.getObject(6, Long.class);
+    queue.waitReason = WholeText.decode(row.getBytes(7));
     return queue;
   }
 
   /** The keys of a lane whose queues were created after a version. */
-  static Set<String> entered(Transaction transaction, Group group, int lane, long after)
-      throws SQLException {
+  static Set<String> readKeysCreatedAfter(
+      Transaction transaction, Group group, int lane, long after) throws SQLException {
     return Set.copyOf(
-        transaction.list(
-            ENTERED, row -> WholeText.read(row.getBytes(1)), group.laneKey(lane), after));
+        transaction.queryList(
+            SELECT_KEYS_CREATED_AFTER,
+            row -> WholeText.decode(row.getBytes(1)),
+            group.laneKey(lane),
+            after));
   }
 
   /** All keys of these lanes, by lane. */
-  static Map<Integer, Set<String>> ofLanes(
+  static Map<Integer, Set<String>> readKeysByLane(
       Transaction transaction, Group group, List<Integer> lanes) throws SQLException {
     Map<Integer, Set<String>> keys = new HashMap<>();
     List<byte[]> laneKeys = lanes.stream().map(group::laneKey).toList();
-    IdList.list(
+    IdList.queryInParts(
             transaction,
-            OF_LANES,
-            row -> Map.entry(row.getInt(1), WholeText.read(row.getBytes(2))),
+            SELECT_KEYS_OF_LANES,
+            row -> Map.entry(row.getInt(1), WholeText.decode(row.getBytes(2))),
             laneKeys)
         .forEach(
             row -> keys.computeIfAbsent(row.getKey(), lane -> new HashSet<>()).add(row.getValue()));
@@ -147,38 +152,40 @@ public final class KeyRows {
   static void insert(Transaction transaction, Group group, int lane, List<Created> created)
       throws SQLException {
     byte[] laneKey = group.laneKey(lane);
-    transaction.batch(
+    transaction.executeBatch(
         INSERT,
         created,
         one -> {
-          List<@Nullable Object> values = new ArrayList<>(List.of(group.key, laneKey, lane));
-          values.add(one.key == null ? null : RowKey.shown(one.key));
-          values.add(one.key == null ? null : WholeText.write(one.key));
-          values.add(one.entered);
-          values.addAll(state(one.queue));
+          List<@Nullable Object> values = new ArrayList<>(List.of(group.groupKey, laneKey, lane));
+          values.add(one.key == null ? null : RowKey.truncateName(one.key));
+          values.add(one.key == null ? null : WholeText.encode(one.key));
+          values.add(one.laneVersion);
+          values.addAll(stateValues(one.queue));
           return values;
         });
   }
 
   /** Saves these queues, and deletes the empty ones. */
   static void save(Transaction transaction, Collection<LockedQueue> queues) throws SQLException {
-    transaction.batch(
-        UPDATE, queues.stream().filter(queue -> queue.messages > 0).toList(), KeyRows::state);
-    transaction.batch(
+    transaction.executeBatch(
+        UPDATE,
+        queues.stream().filter(queue -> queue.messageCount > 0).toList(),
+        KeyRows::stateValues);
+    transaction.executeBatch(
         DELETE,
-        queues.stream().filter(queue -> queue.messages <= 0).toList(),
-        queue -> List.of(queue.key));
+        queues.stream().filter(queue -> queue.messageCount <= 0).toList(),
+        queue -> List.of(queue.rowKey));
   }
 
-  private static List<?> state(LockedQueue queue) {
+  private static List<?> stateValues(LockedQueue queue) {
     return Arrays.asList(
-        queue.messages,
+        queue.messageCount,
         queue.firstRow,
         queue.lastRow,
-        queue.firstStoredAt,
-        queue.dueAt,
-        queue.token,
-        WholeText.write(queue.reason),
-        queue.key);
+        queue.firstStoredAtMillis,
+        queue.dueAtMillis,
+        queue.leaseToken,
+        WholeText.encode(queue.waitReason),
+        queue.rowKey);
   }
 }

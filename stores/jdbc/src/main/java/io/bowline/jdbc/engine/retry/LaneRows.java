@@ -22,14 +22,14 @@ public final class LaneRows {
           "group_key, lane, topic_key, topic, group_name, whole_group, claim, version",
           Script.RETRY);
 
-  private static final String ALL =
+  private static final String SELECT_LANES =
       "select lane, claim, version from bowline_retry_lane where group_key = ?";
-  private static final String LOCK = ALL + " and lane = ? for update";
+  private static final String LOCK_LANE = SELECT_LANES + " and lane = ? for update";
   private static final String INSERT =
       "insert into bowline_retry_lane (" + TABLE.columns() + ") values (?, ?, ?, ?, ?, ?, 1, 0)";
   private static final String UPDATE =
       "update bowline_retry_lane set claim = ?, version = ? where group_key = ? and lane = ?";
-  private static final String GROUPS =
+  private static final String SELECT_GROUPS =
       "select whole_group from bowline_retry_lane where topic_key = ?";
 
   record Lane(int number, long claim, long version) {}
@@ -37,21 +37,22 @@ public final class LaneRows {
   private LaneRows() {}
 
   /** The groups that have claimed a lane of a topic. */
-  public static Set<String> groups(Transaction transaction, String topic) throws SQLException {
+  public static Set<String> readGroups(Transaction transaction, String topic) throws SQLException {
     return Set.copyOf(
-        transaction.list(GROUPS, row -> WholeText.read(row.getBytes(1)), WholeText.key(topic)));
+        transaction.queryList(
+            SELECT_GROUPS, row -> WholeText.decode(row.getBytes(1)), WholeText.rowKeyOf(topic)));
   }
 
-  static List<Lane> all(Transaction transaction, Group group) throws SQLException {
-    return transaction.list(ALL, LaneRows::read, group.key);
+  static List<Lane> readAll(Transaction transaction, Group group) throws SQLException {
+    return transaction.queryList(SELECT_LANES, LaneRows::readLane, group.groupKey);
   }
 
   /** Locks and returns the row of a lane; empty if the lane was never claimed. */
   static Optional<Lane> lock(Transaction transaction, Group group, int lane) throws SQLException {
-    return transaction.first(LOCK, LaneRows::read, group.key, lane);
+    return transaction.queryFirst(LOCK_LANE, LaneRows::readLane, group.groupKey, lane);
   }
 
-  private static Lane read(ResultSet row) throws SQLException {
+  private static Lane readLane(ResultSet row) throws SQLException {
     return new Lane(row.getInt(1), row.getLong(2), row.getLong(3));
   }
 
@@ -66,16 +67,16 @@ public final class LaneRows {
     // If another transaction inserts the lane at the same time, this transaction is repeated.
     transaction.update(
         INSERT,
-        group.key,
+        group.groupKey,
         lane,
-        WholeText.key(group.topic),
-        RowKey.shown(group.topic),
-        RowKey.shown(group.name),
-        WholeText.write(group.name));
+        WholeText.rowKeyOf(group.topic),
+        RowKey.truncateName(group.topic),
+        RowKey.truncateName(group.name),
+        WholeText.encode(group.name));
     return new Lane(lane, 1, 0);
   }
 
   static void save(Transaction transaction, Group group, Lane lane) throws SQLException {
-    transaction.update(UPDATE, lane.claim, lane.version, group.key, lane.number);
+    transaction.update(UPDATE, lane.claim, lane.version, group.groupKey, lane.number);
   }
 }

@@ -14,26 +14,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class LockedQueue {
   final String id;
-  final byte[] key;
-  long messages;
+  final byte[] rowKey;
+  long messageCount;
 
   /** The number of the first message; reads start here, and so pass no deleted rows. */
   long firstRow = 1;
 
   long lastRow;
-  long firstStoredAt;
+  long firstStoredAtMillis;
 
   /** When the queue is due, or its lease ends; null if the queue is parked. */
-  @Nullable Long dueAt;
+  @Nullable Long dueAtMillis;
 
   /** The token of the queue's lease; null unless the queue is leased. */
-  @Nullable Long token;
+  @Nullable Long leaseToken;
 
-  String reason = "";
+  String waitReason = "";
 
   LockedQueue(String id) {
     this.id = id;
-    this.key = HexFormat.of().parseHex(id);
+    this.rowKey = HexFormat.of().parseHex(id);
   }
 
   /**
@@ -42,32 +42,32 @@ final class LockedQueue {
    */
   boolean beginsWith(List<Long> rows) {
     return !rows.isEmpty()
-        && rows.size() <= messages
-        && messages == lastRow - firstRow + 1
+        && rows.size() <= messageCount
+        && messageCount == lastRow - firstRow + 1
         && IntStream.range(0, rows.size()).allMatch(i -> rows.get(i) == firstRow + i);
   }
 
   boolean hasToken(long wanted) {
-    return token != null && token == wanted;
+    return leaseToken != null && leaseToken == wanted;
   }
 
-  boolean isRunning(long now) {
-    return token != null && dueAt != null && dueAt > now;
+  boolean hasActiveLease(long now) {
+    return leaseToken != null && dueAtMillis != null && dueAtMillis > now;
   }
 
   void lease(long newToken, Duration term, long now) {
-    token = newToken;
-    dueAt = after(now, term);
+    leaseToken = newToken;
+    dueAtMillis = millisAfter(now, term);
   }
 
   void release(Wait wait, long now) {
-    token = null;
-    dueAt = wait.delay().map(delay -> after(now, delay)).orElse(null);
-    reason = wait.reason();
+    leaseToken = null;
+    dueAtMillis = wait.delay().map(delay -> millisAfter(now, delay)).orElse(null);
+    waitReason = wait.reason();
   }
 
   /** Adds a delay, rounded up to a millisecond, to a time in milliseconds. */
-  private static long after(long now, Duration delay) {
+  private static long millisAfter(long now, Duration delay) {
     return now + delay.plusNanos(999_999).toMillis();
   }
 }

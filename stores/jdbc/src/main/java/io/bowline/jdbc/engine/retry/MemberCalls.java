@@ -44,21 +44,23 @@ public final class MemberCalls implements RetryQueues {
         transactions.run(
             "Claiming lane " + lane + " for " + group,
             transaction -> {
-              transaction.commitToDisk();
+              transaction.requireDurableCommit();
               return LaneRows.claim(transaction, group, lane);
             });
     return transactions.run(
         "Reading the keys of lane " + lane + " of " + group,
-        transaction -> keys(transaction, claimed, NO_VERSION));
+        transaction -> readKeysAfter(transaction, claimed, NO_VERSION));
   }
 
   /**
    * Reads the keys that were created in a lane after a version. The lane's row was read first, so
    * no key of its version can be missing.
    */
-  private LaneKeys keys(Transaction transaction, Lane lane, long after) throws SQLException {
-    transaction.useIndexes();
-    Set<String> keys = KeyRows.entered(transaction, group, lane.number(), after);
+  private LaneKeys readKeysAfter(Transaction transaction, Lane lane, long afterVersion)
+      throws SQLException {
+    transaction.forceIndexes();
+    Set<String> keys =
+        KeyRows.readKeysCreatedAfter(transaction, group, lane.number(), afterVersion);
     return new LaneKeys(lane.claim(), lane.version(), keys);
   }
 
@@ -69,26 +71,26 @@ public final class MemberCalls implements RetryQueues {
         transaction -> {
           Map<Integer, LaneKeys> newer = new HashMap<>();
           List<Lane> whole = new ArrayList<>();
-          for (Lane lane : LaneRows.all(transaction, group)) {
+          for (Lane lane : LaneRows.readAll(transaction, group)) {
             long known = versions.getOrDefault(lane.number(), Long.MAX_VALUE);
             if (known == NO_VERSION) {
               whole.add(lane);
             } else if (lane.version() > known) {
-              newer.put(lane.number(), keys(transaction, lane, known));
+              newer.put(lane.number(), readKeysAfter(transaction, lane, known));
             }
           }
           if (!whole.isEmpty()) {
-            newer.putAll(allKeys(transaction, whole));
+            newer.putAll(readAllKeys(transaction, whole));
           }
           return newer;
         });
   }
 
-  private Map<Integer, LaneKeys> allKeys(Transaction transaction, List<Lane> lanes)
+  private Map<Integer, LaneKeys> readAllKeys(Transaction transaction, List<Lane> lanes)
       throws SQLException {
-    transaction.useIndexes();
+    transaction.forceIndexes();
     Map<Integer, Set<String>> keys =
-        KeyRows.ofLanes(transaction, group, lanes.stream().map(Lane::number).toList());
+        KeyRows.readKeysByLane(transaction, group, lanes.stream().map(Lane::number).toList());
     Map<Integer, LaneKeys> all = new HashMap<>();
     for (Lane lane : lanes) {
       Set<String> ofLane = keys.getOrDefault(lane.number(), Set.of());
@@ -101,28 +103,30 @@ public final class MemberCalls implements RetryQueues {
   public Optional<Set<String>> append(int lane, OptionalLong claim, List<Append> appends) {
     List<String> ids =
         appends.stream()
-            .map(one -> one.key() == null ? group.queueAlone() : group.queue(lane, one.key()))
+            .map(
+                one ->
+                    one.key() == null ? group.newKeylessQueueId() : group.queueId(lane, one.key()))
             .toList();
     return transactions.run(
         "Appending to lane " + lane + " of " + group,
         transaction -> {
-          transaction.commitToDisk();
-          transaction.useIndexes();
+          transaction.requireDurableCommit();
+          transaction.forceIndexes();
           // The lane is locked even if nothing is written: a queue whose commit is in flight
           // must not count as missing.
           Lane locked = LaneRows.lock(transaction, group, lane).orElse(null);
           return locked == null || claim.orElse(locked.claim()) != locked.claim()
               ? Optional.empty()
-              : Optional.of(append(transaction, locked, ids, appends));
+              : Optional.of(appendToLockedLane(transaction, locked, ids, appends));
         });
   }
 
   /** The lock of the lane keeps other transactions from creating the missing queues. */
-  private Set<String> append(
+  private Set<String> appendToLockedLane(
       Transaction transaction, Lane lane, List<String> ids, List<Append> appends)
       throws SQLException {
-    Map<String, LockedQueue> existing = KeyRows.lock(transaction, ids);
-    long now = transaction.now();
+    Map<String, LockedQueue> existing = KeyRows.lockQueues(transaction, ids);
+    long now = transaction.queryNowMillis();
     // The version follows the clock, so that it also exceeds the versions that members saw
     // before a failover.
     long version = Math.max(lane.version() + 1, now * 1_000);
@@ -139,12 +143,12 @@ public final class MemberCalls implements RetryQueues {
           continue;
         }
         queue = new LockedQueue(ids.get(i));
-        queue.firstStoredAt = now;
+        queue.firstStoredAtMillis = now;
         queue.release(create, now);
         created.add(new Created(queue, append.key(), version));
       }
       for (Content content : append.messages()) {
-        queue.messages++;
+        queue.messageCount++;
         messages.add(new Appended(queue, ++queue.lastRow, content));
       }
     }
@@ -161,26 +165,28 @@ public final class MemberCalls implements RetryQueues {
   public List<Leased> lease(long token, Duration term, Limits limits) {
     List<Range> leased =
         transactions.run(
-            "Leasing keys of " + group, transaction -> lease(transaction, token, term, limits));
+            "Leasing keys of " + group,
+            transaction -> leaseDueQueues(transaction, token, term, limits));
     return leased.isEmpty()
         ? List.of()
         : transactions.run(
             "Reading the leased messages of " + group,
-            transaction -> FirstMessages.read(transaction, leased));
+            transaction -> FirstMessages.readRanges(transaction, leased));
   }
 
-  private List<Range> lease(Transaction transaction, long token, Duration term, Limits limits)
-      throws SQLException {
-    transaction.useIndexes();
-    long start = Math.max(0, pollStart.in(transaction, t -> KeyRows.firstDueAt(t, group)));
-    if (!KeyRows.anyIsDue(transaction, group, start)) {
+  private List<Range> leaseDueQueues(
+      Transaction transaction, long token, Duration term, Limits limits) throws SQLException {
+    transaction.forceIndexes();
+    long start =
+        Math.max(0, pollStart.findStartMillis(transaction, t -> KeyRows.firstDueAt(t, group)));
+    if (!KeyRows.hasDueQueue(transaction, group, start)) {
       return List.of();
     }
-    transaction.commitToDisk();
-    long now = transaction.now();
-    long most = Math.min(limits.queues(), FirstMessages.mostIn(limits.bytes()));
+    transaction.requireDurableCommit();
+    long now = transaction.queryNowMillis();
+    long most = Math.min(limits.queues(), FirstMessages.maxMessagesIn(limits.bytes()));
     List<LockedQueue> due = KeyRows.lockDue(transaction, group, start, now, most);
-    List<Range> fitting = new FirstMessages(transaction, limits).fitting(due);
+    List<Range> fitting = new FirstMessages(transaction, limits).selectWithinLimits(due);
     List<LockedQueue> leased = fitting.stream().map(Range::queue).toList();
     leased.forEach(queue -> queue.lease(token, term, now));
     KeyRows.save(transaction, leased);
@@ -198,10 +204,10 @@ public final class MemberCalls implements RetryQueues {
     return transactions.run(
         "Saving the progress of " + group,
         transaction -> {
-          transaction.commitToDisk();
-          transaction.useIndexes();
-          Map<String, LockedQueue> locked = KeyRows.lock(transaction, ids);
-          long now = transaction.now();
+          transaction.requireDurableCommit();
+          transaction.forceIndexes();
+          Map<String, LockedQueue> locked = KeyRows.lockQueues(transaction, ids);
+          long now = transaction.queryNowMillis();
           Set<String> lost = new HashSet<>();
           Map<LockedQueue, Progress> changed = new LinkedHashMap<>();
           for (Progress one : progress) {
@@ -212,10 +218,10 @@ public final class MemberCalls implements RetryQueues {
               changed.put(queue, one);
             }
           }
-          removeDone(transaction, changed);
-          MessageRows.count(transaction, changed);
+          deleteCompletedMessages(transaction, changed);
+          MessageRows.saveAttemptCounts(transaction, changed);
           for (Map.Entry<LockedQueue, Progress> one : changed.entrySet()) {
-            update(
+            applyProgress(
                 transaction,
                 one.getKey(),
                 one.getValue(),
@@ -232,8 +238,8 @@ public final class MemberCalls implements RetryQueues {
    * Deletes the completed messages. Queues whose messages were completed in order, as is usual,
    * share their statements.
    */
-  private static void removeDone(Transaction transaction, Map<LockedQueue, Progress> changed)
-      throws SQLException {
+  private static void deleteCompletedMessages(
+      Transaction transaction, Map<LockedQueue, Progress> changed) throws SQLException {
     List<Range> inOrder = new ArrayList<>();
     for (Map.Entry<LockedQueue, Progress> one : changed.entrySet()) {
       LockedQueue queue = one.getKey();
@@ -244,10 +250,10 @@ public final class MemberCalls implements RetryQueues {
         MessageRows.delete(transaction, queue, done);
       }
     }
-    FirstMessages.delete(transaction, inOrder);
+    FirstMessages.deleteRanges(transaction, inOrder);
   }
 
-  private static void update(
+  private static void applyProgress(
       Transaction transaction,
       LockedQueue queue,
       Progress progress,
@@ -258,7 +264,7 @@ public final class MemberCalls implements RetryQueues {
 
     String deadLettered = progress.deadLettered();
     if (deadLettered != null) {
-      MessageRows.skip(transaction, queue, deadLettered);
+      MessageRows.markSkipped(transaction, queue, deadLettered);
     }
     if (toFront != null) {
       MessageRows.moveToFront(transaction, queue, toFront);

@@ -20,53 +20,53 @@ import java.util.Optional;
 
 /** The rows of {@code bowline_retry_message}. They change only while their queue is locked. */
 public final class MessageRows {
-  /** The columns that {@link #read} needs. */
-  static final String MESSAGE =
+  /** The columns that {@link #readMessage} needs. */
+  static final String MESSAGE_COLUMNS =
       "row_id, whole_id, envelope, body, attempts, deferrals, stored_at, skipped, edited_body";
 
   public static final Table TABLE =
       new Table(
           "bowline_retry_message",
-          "queue_key, message_key, message_size, " + MESSAGE,
+          "queue_key, message_key, message_size, " + MESSAGE_COLUMNS,
           Script.RETRY);
 
-  private static final int INSERTED_AT_ONCE = 64;
+  private static final int MAX_ROWS_PER_INSERT = 64;
 
   /** Keeps an insert far below the largest packet of MariaDB, which is 16 MiB by default. */
-  private static final int BYTES_AT_ONCE = 1 << 20;
+  private static final int MAX_BYTES_PER_INSERT = 1 << 20;
 
-  private static final int DELETED_AT_ONCE = 512;
+  private static final int MAX_ROWS_PER_DELETE = 512;
 
   private static final String INSERT =
       "insert into bowline_retry_message (queue_key, message_key, message_size, row_id, whole_id,"
           + " envelope, body, attempts, deferrals, stored_at, skipped) values ";
-  private static final String ROW = "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)";
+  private static final String ROW_PLACEHOLDERS = "(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0)";
   private static final String DELETE =
       "delete from bowline_retry_message where queue_key = ? and row_id between ? and ?"
           + " and row_id in (%s)";
-  private static final String BETWEEN =
+  private static final String SELECT_RANGE =
       "select %s from bowline_retry_message where queue_key = ? and row_id between ? and ?"
           + " order by queue_key, row_id";
-  private static final String COUNTS =
+  private static final String UPDATE_COUNTS =
       "update bowline_retry_message set attempts = ?, deferrals = ?"
           + " where queue_key = ? and row_id = ?";
   private static final String RENUMBER =
       "update bowline_retry_message set row_id = ? where queue_key = ? and row_id = ?";
-  private static final String RESET =
+  private static final String RESET_COUNTS =
       "update bowline_retry_message set attempts = 0, deferrals = 0"
           + " where queue_key = ? and row_id = ? and skipped = 0";
-  private static final String HAS_ID =
+  private static final String COUNT_ROW_WITH_ID =
       "select count(*) from bowline_retry_message"
           + " where queue_key = ? and row_id = ? and message_key = ?";
-  private static final String SKIP =
+  private static final String MARK_SKIPPED =
       "update bowline_retry_message set skipped = 1 where message_key = ?";
-  private static final String EDIT =
+  private static final String SET_EDITED_BODY =
       "update bowline_retry_message set edited_body = ?,"
           + " message_size = octet_length(envelope) + octet_length(body) + ? where message_key = ?";
 
   /** A message that has its place in a queue, and no row yet. */
   record Appended(LockedQueue queue, long row, Content content) {
-    long size() {
+    long sizeBytes() {
       return (long) content.envelope().length + content.body().length;
     }
   }
@@ -77,8 +77,8 @@ public final class MessageRows {
 
   private MessageRows() {}
 
-  private static byte[] key(LockedQueue queue, String messageId) {
-    return WholeText.key(queue.id, messageId);
+  private static byte[] messageKey(LockedQueue queue, String messageId) {
+    return WholeText.rowKeyOf(queue.id, messageId);
   }
 
   /**
@@ -88,35 +88,37 @@ public final class MessageRows {
   static void insert(Transaction transaction, List<Appended> messages, long now)
       throws SQLException {
     for (int from = 0; from < messages.size(); ) {
-      int rows = Integer.highestOneBit(fitting(messages.subList(from, messages.size())));
+      int rows =
+          Integer.highestOneBit(countRowsForOneInsert(messages.subList(from, messages.size())));
       List<Object> values = new ArrayList<>();
-      messages.subList(from, from + rows).forEach(one -> values.addAll(values(one, now)));
+      messages.subList(from, from + rows).forEach(one -> values.addAll(insertValues(one, now)));
       transaction.update(
-          INSERT + String.join(", ", Collections.nCopies(rows, ROW)), values.toArray());
+          INSERT + String.join(", ", Collections.nCopies(rows, ROW_PLACEHOLDERS)),
+          values.toArray());
       from += rows;
     }
   }
 
   /** How many of these messages fit into one statement; at least the first. */
-  private static int fitting(List<Appended> messages) {
-    int most = Math.min(INSERTED_AT_ONCE, messages.size());
-    long bytes = messages.get(0).size();
+  private static int countRowsForOneInsert(List<Appended> messages) {
+    int most = Math.min(MAX_ROWS_PER_INSERT, messages.size());
+    long bytes = messages.get(0).sizeBytes();
     for (int rows = 1; rows < most; rows++) {
-      bytes += messages.get(rows).size();
-      if (bytes > BYTES_AT_ONCE) {
+      bytes += messages.get(rows).sizeBytes();
+      if (bytes > MAX_BYTES_PER_INSERT) {
         return rows;
       }
     }
     return most;
   }
 
-  private static List<Object> values(Appended one, long now) {
+  private static List<Object> insertValues(Appended one, long now) {
     return List.of(
-        one.queue.key,
-        key(one.queue, one.content.id()),
-        one.size(),
+        one.queue.rowKey,
+        messageKey(one.queue, one.content.id()),
+        one.sizeBytes(),
         one.row,
-        WholeText.write(one.content.id()),
+        WholeText.encode(one.content.id()),
         one.content.envelope(),
         one.content.body(),
         one.content.attempts(),
@@ -124,10 +126,10 @@ public final class MessageRows {
         now);
   }
 
-  static StoredMessage read(ResultSet row) throws SQLException {
+  static StoredMessage readMessage(ResultSet row) throws SQLException {
     Content content =
         new Content(
-            WholeText.read(row.getBytes(2)),
+            WholeText.decode(row.getBytes(2)),
             row.getBytes(3),
             row.getBytes(4),
             row.getInt(5),
@@ -141,10 +143,15 @@ public final class MessageRows {
   }
 
   /** The first messages of a queue. */
-  static List<StoredMessage> first(Transaction transaction, byte[] queue, int most)
+  static List<StoredMessage> readFirstMessages(Transaction transaction, byte[] queue, int most)
       throws SQLException {
-    return transaction.limit(
-        BETWEEN.formatted(MESSAGE), MessageRows::read, queue, 0, Long.MAX_VALUE, most);
+    return transaction.queryWithLimit(
+        SELECT_RANGE.formatted(MESSAGE_COLUMNS),
+        MessageRows::readMessage,
+        queue,
+        0,
+        Long.MAX_VALUE,
+        most);
   }
 
   /**
@@ -154,23 +161,28 @@ public final class MessageRows {
   static void delete(Transaction transaction, LockedQueue queue, List<Long> rows)
       throws SQLException {
     long deleted = 0;
-    for (List<Long> some : IdList.parts(rows, DELETED_AT_ONCE)) {
+    for (List<Long> some : IdList.partition(rows, MAX_ROWS_PER_DELETE)) {
       deleted +=
-          IdList.update(
-              transaction, DELETE, some, queue.key, Collections.min(some), Collections.max(some));
+          IdList.updateInParts(
+              transaction,
+              DELETE,
+              some,
+              queue.rowKey,
+              Collections.min(some),
+              Collections.max(some));
     }
-    queue.messages -= deleted;
+    queue.messageCount -= deleted;
     if (deleted > 0
-        && queue.messages > 0
-        && !findFirst(transaction, queue, queue.firstRow + deleted)) {
-      findFirst(transaction, queue);
+        && queue.messageCount > 0
+        && !tryRefreshFirstRow(transaction, queue, queue.firstRow + deleted)) {
+      refreshFirstRow(transaction, queue);
     }
   }
 
   /** Notes which message of a queue is the first one now, or that it has none. */
-  static void findFirst(Transaction transaction, LockedQueue queue) throws SQLException {
-    if (!findFirst(transaction, queue, queue.lastRow)) {
-      queue.messages = 0;
+  static void refreshFirstRow(Transaction transaction, LockedQueue queue) throws SQLException {
+    if (!tryRefreshFirstRow(transaction, queue, queue.lastRow)) {
+      queue.messageCount = 0;
     }
   }
 
@@ -178,42 +190,47 @@ public final class MessageRows {
    * Notes which message of a queue is the first one now. Returns false if the queue has no message
    * up to this row.
    */
-  private static boolean findFirst(Transaction transaction, LockedQueue queue, long lastRow)
-      throws SQLException {
-    String query = transaction.dialect().limit(BETWEEN.formatted("row_id, stored_at"), "1");
+  private static boolean tryRefreshFirstRow(
+      Transaction transaction, LockedQueue queue, long lastRow) throws SQLException {
+    String query =
+        transaction.dialect().withLimit(SELECT_RANGE.formatted("row_id, stored_at"), "1");
     Optional<Place> first =
-        transaction.first(
+        transaction.queryFirst(
             query,
             row -> new Place(row.getLong(1), row.getLong(2)),
-            queue.key,
+            queue.rowKey,
             queue.firstRow,
             lastRow);
     first.ifPresent(
         place -> {
           queue.firstRow = place.row;
-          queue.firstStoredAt = place.storedAt;
+          queue.firstStoredAtMillis = place.storedAt;
         });
     return first.isPresent();
   }
 
-  static void count(Transaction transaction, Map<LockedQueue, Progress> progress)
+  static void saveAttemptCounts(Transaction transaction, Map<LockedQueue, Progress> progress)
       throws SQLException {
     List<List<?>> rows = new ArrayList<>();
     progress.forEach(
         (queue, of) -> {
           for (Tried one : of.tried()) {
-            rows.add(List.of(one.attempts(), one.deferrals(), queue.key, one.row()));
+            rows.add(List.of(one.attempts(), one.deferrals(), queue.rowKey, one.row()));
           }
         });
-    transaction.batch(COUNTS, rows, values -> values);
+    transaction.executeBatch(UPDATE_COUNTS, rows, values -> values);
   }
 
   /** Gives a row the first number of its queue; each earlier row takes that of its successor. */
   static void moveToFront(Transaction transaction, LockedQueue queue, long row)
       throws SQLException {
     List<Long> rows =
-        transaction.list(
-            BETWEEN.formatted("row_id"), found -> found.getLong(1), queue.key, queue.firstRow, row);
+        transaction.queryList(
+            SELECT_RANGE.formatted("row_id"),
+            found -> found.getLong(1),
+            queue.rowKey,
+            queue.firstRow,
+            row);
     if (!rows.contains(row)) {
       return;
     }
@@ -223,31 +240,33 @@ public final class MessageRows {
       moves.add(new Move(rows.get(i), rows.get(i + 1)));
     }
     moves.add(new Move(unused, rows.get(0)));
-    transaction.batch(RENUMBER, moves, move -> List.of(move.to, queue.key, move.from));
+    transaction.executeBatch(RENUMBER, moves, move -> List.of(move.to, queue.rowKey, move.from));
   }
 
   /**
    * Resets the attempts and deferrals of a queue's first message. A skipped message keeps its
    * counts, since its dead letter says how often it was tried.
    */
-  static void resetFirst(Transaction transaction, LockedQueue queue) throws SQLException {
-    transaction.update(RESET, queue.key, queue.firstRow);
+  static void resetCountsOfFirst(Transaction transaction, LockedQueue queue) throws SQLException {
+    transaction.update(RESET_COUNTS, queue.rowKey, queue.firstRow);
   }
 
   static boolean isFirst(Transaction transaction, LockedQueue queue, String messageId)
       throws SQLException {
-    return transaction.number(HAS_ID, queue.key, queue.firstRow, key(queue, messageId)) > 0;
+    return transaction.queryLong(
+            COUNT_ROW_WITH_ID, queue.rowKey, queue.firstRow, messageKey(queue, messageId))
+        > 0;
   }
 
   /** Marks all messages of a queue that have this id. */
-  static void skip(Transaction transaction, LockedQueue queue, String messageId)
+  static void markSkipped(Transaction transaction, LockedQueue queue, String messageId)
       throws SQLException {
-    transaction.update(SKIP, key(queue, messageId));
+    transaction.update(MARK_SKIPPED, messageKey(queue, messageId));
   }
 
   /** Gives all messages of a queue that have this id another body. */
-  static void edit(Transaction transaction, LockedQueue queue, String messageId, byte[] body)
+  static void editBody(Transaction transaction, LockedQueue queue, String messageId, byte[] body)
       throws SQLException {
-    transaction.update(EDIT, body, body.length, key(queue, messageId));
+    transaction.update(SET_EDITED_BODY, body, body.length, messageKey(queue, messageId));
   }
 }

@@ -23,25 +23,25 @@ import java.util.Optional;
 
 /** The calls of a group's operators, each one transaction. Thread-safe. */
 public final class OperatorCalls implements StoredKeys {
-  private static final String SUMMARY =
+  private static final String SELECT_SUMMARY =
       "select count(*), count(due_at), sum(messages), min(first_stored_at), min(due_at), %s"
           + " from bowline_retry_key where group_key = ?";
 
   /** Joins the keys that a subquery selects with their first messages. */
-  private static final String DESCRIBED =
+  private static final String SELECT_WITH_FIRST_MESSAGE =
       "select k.whole_key, k.lane, k.messages, m.whole_id, m.attempts, k.first_stored_at, k.due_at,"
           + " k.token, k.whole_reason, %s from (%s) k join bowline_retry_message m"
           + " on m.queue_key = k.queue_key and m.row_id = k.first_row order by %s";
 
-  private static final String KEYS =
+  private static final String SELECT_KEYS_WHERE =
       "select queue_key, whole_key, lane, entered, messages, first_row, first_stored_at, due_at,"
           + " token, whole_reason from bowline_retry_key where ";
   private static final String OLDEST_FIRST = "first_stored_at, lane, entered";
-  private static final String PARKED =
-      KEYS + "group_key = ? and due_at is null order by " + OLDEST_FIRST;
-  private static final String WAITING =
-      KEYS + "group_key = ? and due_at >= 0 order by group_key, due_at";
-  private static final String NAMED = KEYS + "queue_key in (%s)";
+  private static final String SELECT_PARKED =
+      SELECT_KEYS_WHERE + "group_key = ? and due_at is null order by " + OLDEST_FIRST;
+  private static final String SELECT_WAITING =
+      SELECT_KEYS_WHERE + "group_key = ? and due_at >= 0 order by group_key, due_at";
+  private static final String SELECT_BY_QUEUE_KEYS = SELECT_KEYS_WHERE + "queue_key in (%s)";
 
   private final Transactions transactions;
   private final Group group;
@@ -56,42 +56,45 @@ public final class OperatorCalls implements StoredKeys {
     return transactions.run(
         "Counting the keys of " + group,
         transaction -> {
-          String query = SUMMARY.formatted(transaction.dialect().millis());
-          return transaction.first(query, OperatorCalls::summary, group.key).orElseThrow();
+          String query = SELECT_SUMMARY.formatted(transaction.dialect().nowMillisSql());
+          return transaction
+              .queryFirst(query, OperatorCalls::readSummary, group.groupKey)
+              .orElseThrow();
         });
   }
 
-  private static Summary summary(ResultSet row) throws SQLException {
+  private static Summary readSummary(ResultSet row) throws SQLException {
     long keys = row.getLong(1);
     long now = row.getLong(6);
     return new Summary(
-        keys, keys - row.getLong(2), row.getLong(3), since(row, 4, now), since(row, 5, now));
+        keys, keys - row.getLong(2), row.getLong(3), readAge(row, 4, now), readAge(row, 5, now));
   }
 
   /** The age of the time in a column; zero if the column is null or its time is in the future. */
-  private static Duration since(ResultSet row, int column, long now) throws SQLException {
+  private static Duration readAge(ResultSet row, int column, long now) throws SQLException {
     long then = row.getLong(column);
     return row.wasNull() ? Duration.ZERO : Duration.ofMillis(Math.max(0, now - then));
   }
 
   @Override
   public List<StoredKey> parked(int most) {
-    return list("parked", PARKED, OLDEST_FIRST, most);
+    return listKeys("parked", SELECT_PARKED, OLDEST_FIRST, most);
   }
 
   @Override
   public List<StoredKey> waiting(int most) {
-    return list("waiting", WAITING, "due_at", most);
+    return listKeys("waiting", SELECT_WAITING, "due_at", most);
   }
 
-  private List<StoredKey> list(String kind, String keys, String order, int most) {
+  private List<StoredKey> listKeys(String kind, String keys, String order, int most) {
     checkLimit(most);
     return transactions.run(
         "Listing the " + kind + " keys of " + group,
         transaction -> {
-          transaction.useIndexes();
-          String query = described(transaction, transaction.dialect().limit(keys), order);
-          return transaction.list(query, OperatorCalls::describe, group.key, most);
+          transaction.forceIndexes();
+          String query =
+              withFirstMessageSql(transaction, transaction.dialect().withLimit(keys), order);
+          return transaction.queryList(query, OperatorCalls::readStoredKey, group.groupKey, most);
         });
   }
 
@@ -101,50 +104,52 @@ public final class OperatorCalls implements StoredKeys {
     }
   }
 
-  private static String described(Transaction transaction, String keys, String order) {
-    return DESCRIBED.formatted(transaction.dialect().millis(), keys, order);
+  private static String withFirstMessageSql(Transaction transaction, String keys, String order) {
+    return SELECT_WITH_FIRST_MESSAGE.formatted(transaction.dialect().nowMillisSql(), keys, order);
   }
 
-  private static StoredKey describe(ResultSet row) throws SQLException {
+  private static StoredKey readStoredKey(ResultSet row) throws SQLException {
     Optional<Long> dueAt = Optional.ofNullable(row.getObject(7, Long.class));
     boolean leased = row.getObject(8) != null;
     return new StoredKey(
-        Optional.ofNullable(row.getBytes(1)).map(WholeText::read),
+        Optional.ofNullable(row.getBytes(1)).map(WholeText::decode),
         row.getInt(2),
         row.getLong(3),
-        WholeText.read(row.getBytes(4)),
+        WholeText.decode(row.getBytes(4)),
         row.getInt(5),
         Instant.ofEpochMilli(row.getLong(6)),
         dueAt.map(Instant::ofEpochMilli),
         leased && dueAt.orElse(0L) > row.getLong(10),
-        WholeText.read(row.getBytes(9)));
+        WholeText.decode(row.getBytes(9)));
   }
 
   @Override
   public Optional<StoredKey> find(String key) {
     return transactions.run(
-        "Reading " + named(key), transaction -> inEachLane(transaction, key).stream().findFirst());
+        "Reading " + describeKey(key),
+        transaction -> findInAllLanes(transaction, key).stream().findFirst());
   }
 
-  private String named(String key) {
-    return "key " + RowKey.shown(key) + " of " + group;
+  private String describeKey(String key) {
+    return "key " + RowKey.truncateName(key) + " of " + group;
   }
 
   /** The ids of the queues that a key can have. */
-  private List<String> queues(Transaction transaction, String key) throws SQLException {
-    return LaneRows.all(transaction, group).stream()
-        .map(lane -> group.queue(lane.number(), key))
+  private List<String> possibleQueueIds(Transaction transaction, String key) throws SQLException {
+    return LaneRows.readAll(transaction, group).stream()
+        .map(lane -> group.queueId(lane.number(), key))
         .toList();
   }
 
   /**
    * Finds the queues of a key in all lanes, beginning with the queue that has the oldest message.
    */
-  private List<StoredKey> inEachLane(Transaction transaction, String key) throws SQLException {
-    transaction.useIndexes();
-    List<byte[]> queues = queues(transaction, key).stream().map(HexFormat.of()::parseHex).toList();
-    String query = described(transaction, NAMED, OLDEST_FIRST);
-    return IdList.list(transaction, query, OperatorCalls::describe, queues).stream()
+  private List<StoredKey> findInAllLanes(Transaction transaction, String key) throws SQLException {
+    transaction.forceIndexes();
+    List<byte[]> queues =
+        possibleQueueIds(transaction, key).stream().map(HexFormat.of()::parseHex).toList();
+    String query = withFirstMessageSql(transaction, SELECT_BY_QUEUE_KEYS, OLDEST_FIRST);
+    return IdList.queryInParts(transaction, query, OperatorCalls::readStoredKey, queues).stream()
         .sorted(comparing(StoredKey::since))
         .toList();
   }
@@ -153,12 +158,13 @@ public final class OperatorCalls implements StoredKeys {
   public List<StoredMessage> messages(String key, int most) {
     checkLimit(most);
     return transactions.run(
-        "Reading the messages of " + named(key),
+        "Reading the messages of " + describeKey(key),
         transaction -> {
           List<StoredMessage> messages = new ArrayList<>();
-          for (StoredKey ofLane : inEachLane(transaction, key)) {
-            byte[] queue = HexFormat.of().parseHex(group.queue(ofLane.lane(), key));
-            messages.addAll(MessageRows.first(transaction, queue, most - messages.size()));
+          for (StoredKey ofLane : findInAllLanes(transaction, key)) {
+            byte[] queue = HexFormat.of().parseHex(group.queueId(ofLane.lane(), key));
+            messages.addAll(
+                MessageRows.readFirstMessages(transaction, queue, most - messages.size()));
           }
           return messages;
         });
@@ -166,18 +172,19 @@ public final class OperatorCalls implements StoredKeys {
 
   @Override
   public boolean retry(String key) {
-    return change("Retrying ", key, (transaction, queue, now) -> !queue.isRunning(now));
+    return changeAndMakeDue(
+        "Retrying ", key, (transaction, queue, now) -> !queue.hasActiveLease(now));
   }
 
   @Override
   public boolean skip(String key, String messageId) {
-    return change(
+    return changeAndMakeDue(
         "Skipping a message of ",
         key,
         (transaction, queue, now) -> {
           boolean applies = isParkedAt(transaction, queue, messageId);
           if (applies) {
-            MessageRows.skip(transaction, queue, messageId);
+            MessageRows.markSkipped(transaction, queue, messageId);
           }
           return applies;
         });
@@ -185,13 +192,13 @@ public final class OperatorCalls implements StoredKeys {
 
   @Override
   public boolean edit(String key, String messageId, byte[] body) {
-    return change(
+    return changeAndMakeDue(
         "Editing a message of ",
         key,
         (transaction, queue, now) -> {
           boolean applies = isParkedAt(transaction, queue, messageId);
           if (applies) {
-            MessageRows.edit(transaction, queue, messageId, body);
+            MessageRows.editBody(transaction, queue, messageId, body);
           }
           return applies;
         });
@@ -199,7 +206,7 @@ public final class OperatorCalls implements StoredKeys {
 
   private static boolean isParkedAt(Transaction transaction, LockedQueue queue, String messageId)
       throws SQLException {
-    return queue.dueAt == null && MessageRows.isFirst(transaction, queue, messageId);
+    return queue.dueAtMillis == null && MessageRows.isFirst(transaction, queue, messageId);
   }
 
   private interface Change {
@@ -208,20 +215,20 @@ public final class OperatorCalls implements StoredKeys {
   }
 
   /** Applies a change to the queues of a key, and makes those due to which it applied. */
-  private boolean change(String doing, String key, Change change) {
+  private boolean changeAndMakeDue(String descriptionPrefix, String key, Change change) {
     return transactions.run(
-        doing + named(key),
+        descriptionPrefix + describeKey(key),
         transaction -> {
-          transaction.commitToDisk();
-          transaction.useIndexes();
+          transaction.requireDurableCommit();
+          transaction.forceIndexes();
           Collection<LockedQueue> queues =
-              KeyRows.lock(transaction, queues(transaction, key)).values();
-          long now = transaction.now();
+              KeyRows.lockQueues(transaction, possibleQueueIds(transaction, key)).values();
+          long now = transaction.queryNowMillis();
           List<LockedQueue> changed = new ArrayList<>();
           for (LockedQueue queue : queues) {
             if (change.apply(transaction, queue, now)) {
-              MessageRows.resetFirst(transaction, queue);
-              queue.release(new Wait(Optional.of(Duration.ZERO), queue.reason), now);
+              MessageRows.resetCountsOfFirst(transaction, queue);
+              queue.release(new Wait(Optional.of(Duration.ZERO), queue.waitReason), now);
               changed.add(queue);
             }
           }

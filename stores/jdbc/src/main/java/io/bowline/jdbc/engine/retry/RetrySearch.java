@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the stored messages of a topic by id, key or both. */
 public final class RetrySearch {
-  private static final String FIND =
+  private static final String FIND_MESSAGES =
       "select l.whole_group, m.whole_id, k.whole_key, k.due_at, m.stored_at, k.whole_reason"
           + " from bowline_retry_lane l"
           + " join bowline_retry_key k on k.group_key = l.group_key and k.lane = l.lane"
@@ -29,27 +29,28 @@ public final class RetrySearch {
       throws SQLException {
     String condition = "";
     List<Object> values = new ArrayList<>();
-    values.add(WholeText.key(topic));
+    values.add(WholeText.rowKeyOf(topic));
     if (id != null) {
       condition += " and m.whole_id = ?";
-      values.add(WholeText.write(id));
+      values.add(WholeText.encode(id));
     }
     if (key != null) {
       condition += " and k.whole_key = ?";
-      values.add(WholeText.write(key));
+      values.add(WholeText.encode(key));
     }
     values.add(most);
-    return transaction.limit(FIND.formatted(condition), RetrySearch::found, values.toArray());
+    return transaction.queryWithLimit(
+        FIND_MESSAGES.formatted(condition), RetrySearch::readMatch, values.toArray());
   }
 
-  private static Found found(ResultSet row) throws SQLException {
+  private static Found readMatch(ResultSet row) throws SQLException {
     Long dueAt = row.getObject(4, Long.class);
     return new Found(
         dueAt == null ? Place.RETRY_PARKED : Place.RETRYING,
-        WholeText.read(row.getBytes(1)),
-        WholeText.read(row.getBytes(2)),
-        Optional.ofNullable(row.getBytes(3)).map(WholeText::read),
+        WholeText.decode(row.getBytes(1)),
+        WholeText.decode(row.getBytes(2)),
+        Optional.ofNullable(row.getBytes(3)).map(WholeText::decode),
         Instant.ofEpochMilli(dueAt == null ? row.getLong(5) : dueAt),
-        WholeText.read(row.getBytes(6)));
+        WholeText.decode(row.getBytes(6)));
   }
 }

@@ -15,64 +15,65 @@ import java.util.TreeMap;
 
 /** The marks of a chain, in a transaction that has locked the chain. */
 public final class SentMarkRows {
-  private static final String MARKS = "bowline_sent_mark";
-  private static final String RAISE =
+  private static final String MARK_TABLE = "bowline_sent_mark";
+  private static final String RAISE_LAST_NUMBER =
       "update "
-          + MARKS
+          + MARK_TABLE
           + " set last_number = case when last_number < ? then ? else last_number end"
           + " where chain_key = ? and marked = ?";
   private static final String INSERT =
-      "insert into " + MARKS + " (chain_key, marked, last_number) values (?, ?, ?)";
+      "insert into " + MARK_TABLE + " (chain_key, marked, last_number) values (?, ?, ?)";
 
-  private static final String HOLD =
+  private static final String LOCK_CHAIN =
       "select chain_key from bowline_sent_chain where chain_key = ? for update";
-  private static final String NEXT =
-      "select marked from " + MARKS + " where chain_key = ? and marked > ? order by marked";
-  private static final String DROP =
-      "delete from " + MARKS + " where chain_key = ? and marked <= ?";
-  private static final String DROP_CHAIN = "delete from bowline_sent_chain where chain_key = ?";
+  private static final String SELECT_LATER_MARKS =
+      "select marked from " + MARK_TABLE + " where chain_key = ? and marked > ? order by marked";
+  private static final String DELETE_MARKS_UP_TO =
+      "delete from " + MARK_TABLE + " where chain_key = ? and marked <= ?";
+  private static final String DELETE_CHAIN = "delete from bowline_sent_chain where chain_key = ?";
 
   /** Microseconds since 1970, rounded down. */
-  public static long micros(Instant at) {
+  public static long toEpochMicros(Instant at) {
     Instant bounded = at.isBefore(Instant.EPOCH) ? Instant.EPOCH : at;
     return ChronoUnit.MICROS.between(Instant.EPOCH, bounded);
   }
 
   /** Writes marks of one chain; of an existing mark and a new one the greater number stays. */
-  public void raise(Transaction transaction, byte[] chain, List<SentMark> marks)
+  public void insertOrRaise(Transaction transaction, byte[] chain, List<SentMark> marks)
       throws SQLException {
     Map<Long, Long> greatest = new TreeMap<>();
-    marks.forEach(mark -> greatest.merge(micros(mark.at()), mark.number(), Math::max));
+    marks.forEach(mark -> greatest.merge(toEpochMicros(mark.at()), mark.number(), Math::max));
     for (Map.Entry<Long, Long> mark : greatest.entrySet()) {
       long number = mark.getValue();
       if (!transaction.insertIfAbsent(INSERT, chain, mark.getKey(), number)) {
-        transaction.update(RAISE, number, number, chain, mark.getKey());
+        transaction.update(RAISE_LAST_NUMBER, number, number, chain, mark.getKey());
       }
     }
   }
 
   /** The marks of all chains. A chain is deleted with its last mark. */
-  public static AgedRows aged() {
-    return AgedRows.of(MARKS, Time.scaled("marked", 0, 1_000), "chain_key", "marked")
-        .deletedBy(SentMarkRows::delete);
+  public static AgedRows purgeableRows() {
+    return AgedRows.of(MARK_TABLE, Time.scaledColumn("marked", 0, 1_000), "chain_key", "marked")
+        .withDeletion(SentMarkRows::deleteExpiredMarks);
   }
 
   /**
    * Keeps a mark if the next one of its chain is recent, because a report may begin with it. It is
    * deleted together with a later one.
    */
-  private static int delete(Transaction transaction, List<Row> marks, long expiry)
+  private static int deleteExpiredMarks(Transaction transaction, List<Row> marks, long expiry)
       throws SQLException {
     int deleted = 0;
-    for (Map.Entry<byte[], List<Row>> chain : AgedRows.byFirstColumn(marks).entrySet()) {
+    for (Map.Entry<byte[], List<Row>> chain : AgedRows.groupByFirstKeyColumn(marks).entrySet()) {
       byte[] key = chain.getKey();
-      long last = (Long) chain.getValue().get(chain.getValue().size() - 1).key().get(1);
-      transaction.execute(HOLD, key); // no marks are added until the transaction ends
-      List<Long> next = transaction.limit(NEXT, row -> row.getLong(1), key, last, 1);
+      long last = (Long) chain.getValue().get(chain.getValue().size() - 1).keyValues().get(1);
+      transaction.execute(LOCK_CHAIN, key); // no marks are added until the transaction ends
+      List<Long> next =
+          transaction.queryWithLimit(SELECT_LATER_MARKS, row -> row.getLong(1), key, last, 1);
       boolean needed = !next.isEmpty() && next.get(0) > expiry * 1_000;
-      deleted += transaction.update(DROP, key, needed ? last - 1 : last);
+      deleted += transaction.update(DELETE_MARKS_UP_TO, key, needed ? last - 1 : last);
       if (next.isEmpty()) {
-        transaction.update(DROP_CHAIN, key);
+        transaction.update(DELETE_CHAIN, key);
       }
     }
     return deleted;

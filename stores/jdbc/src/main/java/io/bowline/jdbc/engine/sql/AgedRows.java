@@ -18,25 +18,26 @@ import org.jspecify.annotations.Nullable;
  * Describes rows that an index orders by age, and has the statements of a {@link Sweep} for them.
  * Times are milliseconds since 1970.
  *
- * @param key the primary key: one column, or a binary one and a number
- * @param scope a condition for the columns of the index before the time, and "and"; or empty
+ * @param keyColumns the primary key: one column, or a binary one and a number
+ * @param scopeCondition a condition for the columns of the index before the time, and "and"; or
+ *     empty
  * @param scopeValues the parameters of that condition
- * @param owners the columns that name the owner of a row
+ * @param ownerColumns the columns that name the owner of a row
  * @param details further text columns that the deletion needs
- * @param deletion replaces the deletion by primary keys
+ * @param customDeletion replaces the deletion by primary keys
  */
 public record AgedRows(
     String table,
-    List<String> key,
-    Time time,
-    String scope,
+    List<String> keyColumns,
+    Time timeColumn,
+    String scopeCondition,
     List<Object> scopeValues,
-    List<String> owners,
+    List<String> ownerColumns,
     List<String> details,
-    @Nullable Deletion deletion) {
+    @Nullable Deletion customDeletion) {
 
   /** A row with the values of its primary key. */
-  public record Row(List<Object> key, long time, String owner, List<String> details) {}
+  public record Row(List<Object> keyValues, long timeMillis, String owner, List<String> details) {}
 
   /** Deletes the given rows if they are still expired, and returns how many it has deleted. */
   public interface Deletion {
@@ -45,27 +46,27 @@ public record AgedRows(
 
   /** A column with a timestamp, or with the number {@code offset + factor * milliseconds}. */
   public record Time(String column, long offset, long factor, boolean isTimestamp) {
-    public static Time millis(String column) {
-      return scaled(column, 0, 1);
+    public static Time millisColumn(String column) {
+      return scaledColumn(column, 0, 1);
     }
 
-    public static Time scaled(String column, long offset, long factor) {
+    public static Time scaledColumn(String column, long offset, long factor) {
       return new Time(column, offset, factor, false);
     }
 
-    public static Time timestamp(String column) {
+    public static Time timestampColumn(String column) {
       return new Time(column, 0, 1, true);
     }
 
-    private String selected(Dialect dialect) {
-      return isTimestamp ? dialect.toMillis(column) : column;
+    private String selectExpression(Dialect dialect) {
+      return isTimestamp ? dialect.toMillisSql(column) : column;
     }
 
-    private String parameter(Dialect dialect) {
-      return isTimestamp ? dialect.toTimestamp("?") : "?";
+    private String parameterExpression(Dialect dialect) {
+      return isTimestamp ? dialect.toTimestampSql("?") : "?";
     }
 
-    private long value(long millis) {
+    private long toColumnValue(long millis) {
       return offset + factor * millis;
     }
 
@@ -77,12 +78,12 @@ public record AgedRows(
       return -Math.floorDiv(offset - value, factor);
     }
 
-    private String after(Dialect dialect) {
-      return column + (factor < 0 ? " < " : " > ") + parameter(dialect);
+    private String laterThanCondition(Dialect dialect) {
+      return column + (factor < 0 ? " < " : " > ") + parameterExpression(dialect);
     }
 
-    private String upTo(Dialect dialect) {
-      return column + (factor < 0 ? " >= " : " <= ") + parameter(dialect);
+    private String notLaterThanCondition(Dialect dialect) {
+      return column + (factor < 0 ? " >= " : " <= ") + parameterExpression(dialect);
     }
   }
 
@@ -94,59 +95,86 @@ public record AgedRows(
   /** Returns a copy that covers only the rows that meet this condition. */
   public AgedRows where(String condition, Object... values) {
     return new AgedRows(
-        table, key, time, condition + " and ", List.of(values), owners, details, deletion);
+        table,
+        keyColumns,
+        timeColumn,
+        condition + " and ",
+        List.of(values),
+        ownerColumns,
+        details,
+        customDeletion);
   }
 
   /** Returns a copy in which these columns name the owner of each row. */
-  public AgedRows ownedBy(String... columns) {
-    return new AgedRows(table, key, time, scope, scopeValues, List.of(columns), details, deletion);
+  public AgedRows withOwnerColumns(String... columns) {
+    return new AgedRows(
+        table,
+        keyColumns,
+        timeColumn,
+        scopeCondition,
+        scopeValues,
+        List.of(columns),
+        details,
+        customDeletion);
   }
 
   /** These columns are read as the details of each row. */
   public AgedRows alsoReading(String... columns) {
-    return new AgedRows(table, key, time, scope, scopeValues, owners, List.of(columns), deletion);
+    return new AgedRows(
+        table,
+        keyColumns,
+        timeColumn,
+        scopeCondition,
+        scopeValues,
+        ownerColumns,
+        List.of(columns),
+        customDeletion);
   }
 
-  public AgedRows deletedBy(Deletion other) {
-    return new AgedRows(table, key, time, scope, scopeValues, owners, details, other);
+  public AgedRows withDeletion(Deletion other) {
+    return new AgedRows(
+        table, keyColumns, timeColumn, scopeCondition, scopeValues, ownerColumns, details, other);
   }
 
   /** Joins the names of an owner into one text, by a separator that no stored name contains. */
-  public static String owner(String... names) {
-    return Stream.of(names).map(RowKey::shown).collect(joining("\0"));
+  public static String ownerKeyOf(String... names) {
+    return Stream.of(names).map(RowKey::truncateName).collect(joining("\0"));
   }
 
   boolean hasOwners() {
-    return !owners.isEmpty();
+    return !ownerColumns.isEmpty();
   }
 
   /** The oldest rows that are later than {@code after}, and not later than {@code expiry}. */
-  List<Row> read(Transaction transaction, long after, long expiry, int most) throws SQLException {
+  List<Row> readOldest(Transaction transaction, long after, long expiry, int most)
+      throws SQLException {
     Dialect dialect = transaction.dialect();
     String query =
         "select %s, %s from %s where %s%s and %s order by %s.%s%s"
             .formatted(
-                Stream.of(key, owners, details).flatMap(List::stream).collect(joining(", ")),
-                time.selected(dialect),
+                Stream.of(keyColumns, ownerColumns, details)
+                    .flatMap(List::stream)
+                    .collect(joining(", ")),
+                timeColumn.selectExpression(dialect),
                 table,
-                scope,
-                time.after(dialect),
-                time.upTo(dialect),
+                scopeCondition,
+                timeColumn.laterThanCondition(dialect),
+                timeColumn.notLaterThanCondition(dialect),
                 table,
-                time.column,
-                time.factor < 0 ? " desc" : "");
+                timeColumn.column,
+                timeColumn.factor < 0 ? " desc" : "");
     List<Object> values = new ArrayList<>(scopeValues);
-    values.addAll(List.of(time.value(after), time.value(expiry), most));
-    return transaction.limit(query, this::row, values.toArray());
+    values.addAll(List.of(timeColumn.toColumnValue(after), timeColumn.toColumnValue(expiry), most));
+    return transaction.queryWithLimit(query, this::readRow, values.toArray());
   }
 
-  private Row row(ResultSet row) throws SQLException {
-    List<Object> values = new ArrayList<>(key.size());
+  private Row readRow(ResultSet row) throws SQLException {
+    List<Object> values = new ArrayList<>(keyColumns.size());
     int column = 1;
-    while (values.size() < key.size()) {
+    while (values.size() < keyColumns.size()) {
       values.add(row.getObject(column++));
     }
-    String[] names = new String[owners.size()];
+    String[] names = new String[ownerColumns.size()];
     for (int at = 0; at < names.length; at++) {
       names[at] = row.getString(column++);
     }
@@ -154,52 +182,56 @@ public record AgedRows(
     while (texts.size() < details.size()) {
       texts.add(row.getString(column++));
     }
-    return new Row(values, time.toMillis(row.getLong(column)), String.join("\0", names), texts);
+    return new Row(
+        values, timeColumn.toMillis(row.getLong(column)), String.join("\0", names), texts);
   }
 
   /**
    * Claims a row until the transaction ends. Returns false if another transaction has claimed it.
    */
-  boolean claim(Transaction transaction, Row row) throws SQLException {
-    return transaction.dialect().claim(transaction, table, key, row.key);
+  boolean tryClaim(Transaction transaction, Row row) throws SQLException {
+    return transaction.dialect().tryClaimRow(transaction, table, keyColumns, row.keyValues);
   }
 
   /**
    * Deletes the given rows if they are still expired. A row that was written again since it was
    * read has a later time, and stays.
    */
-  public int delete(Transaction transaction, List<Row> rows, long expiry) throws SQLException {
-    if (deletion != null) {
-      return deletion.delete(transaction, rows, expiry);
+  public int deleteIfExpired(Transaction transaction, List<Row> rows, long expiry)
+      throws SQLException {
+    if (customDeletion != null) {
+      return customDeletion.delete(transaction, rows, expiry);
     }
     Dialect dialect = transaction.dialect();
     // The planner must not prefer the index of this condition to the primary key.
-    String expired = "case when " + time.upTo(dialect) + " then 1 else 0 end = 1";
-    long bound = time.value(expiry);
-    if (key.size() == 1) {
-      return dialect.deleteByKeys(transaction, table, key.get(0), keys(rows, 0), expired, bound);
+    String expired =
+        "case when " + timeColumn.notLaterThanCondition(dialect) + " then 1 else 0 end = 1";
+    long bound = timeColumn.toColumnValue(expiry);
+    if (keyColumns.size() == 1) {
+      return dialect.deleteByKeys(
+          transaction, table, keyColumns.get(0), keyColumnValues(rows, 0), expired, bound);
     }
     int deleted = 0;
-    String condition = key.get(0) + " = ? and " + expired;
-    for (Map.Entry<byte[], List<Row>> part : byFirstColumn(rows).entrySet()) {
-      List<Object> numbers = keys(part.getValue(), 1);
+    String condition = keyColumns.get(0) + " = ? and " + expired;
+    for (Map.Entry<byte[], List<Row>> part : groupByFirstKeyColumn(rows).entrySet()) {
+      List<Object> numbers = keyColumnValues(part.getValue(), 1);
       deleted +=
           dialect.deleteByKeys(
-              transaction, table, key.get(1), numbers, condition, part.getKey(), bound);
+              transaction, table, keyColumns.get(1), numbers, condition, part.getKey(), bound);
     }
     return deleted;
   }
 
-  private static List<Object> keys(List<Row> rows, int column) {
-    return rows.stream().map(row -> row.key.get(column)).toList();
+  private static List<Object> keyColumnValues(List<Row> rows, int column) {
+    return rows.stream().map(row -> row.keyValues.get(column)).toList();
   }
 
   /** Groups rows by the binary first column of their key, in the order in which writers lock it. */
-  public static Map<byte[], List<Row>> byFirstColumn(List<Row> rows) {
+  public static Map<byte[], List<Row>> groupByFirstKeyColumn(List<Row> rows) {
     Comparator<byte[]> order = Arrays::compare;
     Map<byte[], List<Row>> parts = new TreeMap<>(order);
     for (Row row : rows) {
-      parts.computeIfAbsent((byte[]) row.key.get(0), first -> new ArrayList<>()).add(row);
+      parts.computeIfAbsent((byte[]) row.keyValues.get(0), first -> new ArrayList<>()).add(row);
     }
     return parts;
   }

@@ -16,21 +16,21 @@ public final class BorrowedConnection {
 
   private final Connection connection;
   private final Dialect dialect;
-  private final boolean autoCommit;
+  private final boolean originalAutoCommit;
   private Transaction transaction;
-  private int timeout = NOT_SET;
+  private int originalNetworkTimeoutMillis = NOT_SET;
 
   private BorrowedConnection(Connection connection, Dialect dialect) throws SQLException {
     this.connection = connection;
     this.dialect = dialect;
-    this.autoCommit = connection.getAutoCommit();
+    this.originalAutoCommit = connection.getAutoCommit();
     this.transaction = new Transaction(connection, dialect);
   }
 
   /** Reads what is needed to begin a transaction. */
   interface Preparation {
     /** The default isolation level of connections; asking each one would cost a round trip. */
-    int isolation() throws SQLException;
+    int defaultIsolation() throws SQLException;
   }
 
   /**
@@ -39,44 +39,45 @@ public final class BorrowedConnection {
    * @param preparation runs outside a transaction of the caller, and leaves none open
    * @throws IllegalStateException if a transaction of the caller is open on it
    */
-  static BorrowedConnection of(
+  static BorrowedConnection beginReadCommitted(
       Connection connection, Dialect dialect, TimeLimits limits, Preparation preparation)
       throws SQLException {
     BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
     try {
-      borrowed.limit(Math.toIntExact(limits.network().toMillis()));
+      borrowed.setNetworkTimeout(Math.toIntExact(limits.networkTimeout().toMillis()));
       borrowed.refuseCallersTransaction();
-      borrowed.begin(preparation.isolation(), limits);
+      borrowed.beginTransaction(preparation.defaultIsolation(), limits);
       return borrowed;
     } catch (Throwable failure) {
-      borrowed.restore();
+      borrowed.restoreSettings();
       throw failure;
     }
   }
 
   /** Prepares a connection for a transaction at its present isolation level. */
-  public static BorrowedConnection asItIs(Connection connection, Dialect dialect)
+  public static BorrowedConnection beginAtCurrentIsolation(Connection connection, Dialect dialect)
       throws SQLException {
     BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
     borrowed.refuseCallersTransaction();
-    if (borrowed.autoCommit) {
+    if (borrowed.originalAutoCommit) {
       connection.setAutoCommit(false);
     }
     return borrowed;
   }
 
   private void refuseCallersTransaction() throws SQLException {
-    if (!autoCommit) {
-      CallersTransaction.refuse(connection, dialect);
+    if (!originalAutoCommit) {
+      CallersTransaction.requireNoneOpen(connection, dialect);
     }
   }
 
-  private void begin(int usual, TimeLimits limits) throws SQLException {
-    if (autoCommit) {
+  private void beginTransaction(int defaultIsolation, TimeLimits limits) throws SQLException {
+    if (originalAutoCommit) {
       connection.setAutoCommit(false);
     }
     try {
-      TransactionSettings settings = dialect.begin(connection, usual, limits);
+      TransactionSettings settings =
+          dialect.beginReadCommitted(connection, defaultIsolation, limits);
       transaction = new Transaction(connection, dialect, limits.statementSeconds(), settings);
     } catch (SQLException | RuntimeException failure) {
       Transactions.abort(connection); // some of the settings may be in force
@@ -84,11 +85,11 @@ public final class BorrowedConnection {
     }
   }
 
-  private void limit(int millis) throws SQLException {
+  private void setNetworkTimeout(int millis) throws SQLException {
     try {
       int before = connection.getNetworkTimeout();
       connection.setNetworkTimeout(Runnable::run, millis);
-      timeout = before;
+      originalNetworkTimeoutMillis = before;
     } catch (SQLFeatureNotSupportedException | AbstractMethodError notThere) {
       log.trace("The driver has no network timeout", notThere);
     }
@@ -110,8 +111,8 @@ public final class BorrowedConnection {
    * Restores the settings and closes the connection. Failures are only logged, since the
    * transaction has ended.
    */
-  public void giveBack() {
-    restore();
+  public void restoreAndClose() {
+    restoreSettings();
     try {
       connection.close();
     } catch (SQLException | RuntimeException failure) {
@@ -123,14 +124,14 @@ public final class BorrowedConnection {
    * Restores the connection's settings, and only logs failures: drivers may throw any exception
    * after their connection broke.
    */
-  void restore() {
+  void restoreSettings() {
     transaction.restoreSession();
     try {
-      if (autoCommit && !connection.isClosed()) {
+      if (originalAutoCommit && !connection.isClosed()) {
         connection.setAutoCommit(true);
       }
-      if (timeout != NOT_SET && !connection.isClosed()) {
-        connection.setNetworkTimeout(Runnable::run, timeout);
+      if (originalNetworkTimeoutMillis != NOT_SET && !connection.isClosed()) {
+        connection.setNetworkTimeout(Runnable::run, originalNetworkTimeoutMillis);
       }
     } catch (SQLException | RuntimeException failure) {
       log.debug("The settings of a connection could not be restored", failure);

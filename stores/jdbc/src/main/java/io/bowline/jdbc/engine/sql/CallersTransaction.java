@@ -15,7 +15,7 @@ public final class CallersTransaction {
    * Spring's data source that joins the caller's transaction; its target returns separate
    * connections.
    */
-  private static final String SPRINGS =
+  private static final String SPRING_PROXY_CLASS =
       "org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy";
 
   private CallersTransaction() {}
@@ -23,9 +23,9 @@ public final class CallersTransaction {
   /**
    * Returns the target of Spring's transaction-aware proxy, and any other data source unchanged.
    */
-  public static DataSource bypassed(DataSource source) {
+  public static DataSource unwrapSpringProxy(DataSource source) {
     DataSource found = source;
-    while (isSprings(found.getClass())) {
+    while (isSpringProxy(found.getClass())) {
       try {
         Object target = found.getClass().getMethod("getTargetDataSource").invoke(found);
         if (!(target instanceof DataSource behind)) {
@@ -39,9 +39,9 @@ public final class CallersTransaction {
     return found;
   }
 
-  private static boolean isSprings(Class<?> type) {
+  private static boolean isSpringProxy(Class<?> type) {
     for (Class<?> above = type; above != null; above = above.getSuperclass()) {
-      if (above.getName().equals(SPRINGS)) {
+      if (above.getName().equals(SPRING_PROXY_CLASS)) {
         return true;
       }
     }
@@ -54,7 +54,7 @@ public final class CallersTransaction {
    * @throws IllegalStateException if a transaction is open on it, or it is part of a Jakarta
    *     transaction
    */
-  public static void refuse(Connection connection, Dialect dialect) throws SQLException {
+  public static void requireNoneOpen(Connection connection, Dialect dialect) throws SQLException {
     if (isInTransaction(connection, dialect)) {
       throw new IllegalStateException(
           "The data source returned a connection to "
@@ -81,7 +81,7 @@ public final class CallersTransaction {
       connection.commit(); // commits nothing, but is forbidden in a Jakarta transaction
       return false;
     } catch (SQLException refused) {
-      if (SqlFailure.of(dialect, refused) != SqlFailure.OTHER) {
+      if (SqlFailure.classify(dialect, refused) != SqlFailure.OTHER) {
         throw refused;
       }
       throw new IllegalStateException(

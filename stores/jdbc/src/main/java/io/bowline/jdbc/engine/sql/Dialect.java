@@ -22,20 +22,20 @@ public abstract class Dialect {
    * This statement is in upper case, by which PostgreSQL's driver knows that no savepoint may
    * precede it.
    */
-  static final String READ_COMMITTED = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
+  static final String SET_READ_COMMITTED = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
 
   /** The SQL state of a change that is refused while a transaction is open. */
-  static final String TRANSACTION_OPEN = "25001";
+  static final String TRANSACTION_OPEN_STATE = "25001";
 
   /** The first words of statements that most databases commit implicitly. */
-  static final Set<String> DEFINES =
+  static final Set<String> DDL_KEYWORDS =
       Set.of("create", "alter", "drop", "truncate", "rename", "grant", "revoke", "comment");
 
   /** The dialect's name, as it appears in the file names of the schema scripts. */
   abstract String name();
 
   /** The names by which JDBC drivers call the database, in lower case. */
-  abstract Set<String> products();
+  abstract Set<String> productNames();
 
   @Override
   public final String toString() {
@@ -51,61 +51,61 @@ public abstract class Dialect {
    * A query for whether the table that its parameter names exists, and is not hidden from the
    * account. Unlike a failing query it writes no error into the logs of server and driver.
    */
-  public abstract String tableIsReadable();
+  public abstract String tableIsReadableQuery();
 
   /** A query for the bytes of the table that its parameter names, with its indexes. */
-  public abstract String tableBytes();
+  public abstract String tableBytesQuery();
 
   /** An expression for a text that is equal only to the same characters, in any collation. */
-  public String exact(String text) {
+  public String exactTextExpression(String text) {
     return text;
   }
 
   /** A query that is above 0 if an index is complete. Its parameters name table and index. */
-  abstract String usableIndexes();
+  abstract String usableIndexQuery();
 
   /**
    * Adds to a script what cannot be added to its released file, because migration tools refuse a
    * changed file.
    */
-  public String completed(String script) {
+  public String completeScript(String script) {
     return script;
   }
 
   // Settings
 
   /** What is unsafe about the settings of this session, and about Bowline's tables in it. */
-  List<Hazard> hazards(Connection connection) throws SQLException {
+  List<Hazard> findHazards(Connection connection) throws SQLException {
     return List.of();
   }
 
   /** Whether the account may read what the server knows about the properties of tables. */
-  boolean mayReadCatalog(Transaction session) throws SQLException {
+  boolean canReadCatalog(Transaction session) throws SQLException {
     return true;
   }
 
   /** Why this session cannot write at READ COMMITTED, and what to do; empty if it can. */
-  Optional<String> againstReadCommitted(Connection connection) throws SQLException {
+  Optional<String> findReadCommittedObstacle(Connection connection) throws SQLException {
     return Optional.empty();
   }
 
   // Statements
 
   /** An expression for the current time: milliseconds since 1970, in any time zone. */
-  public abstract String millis();
+  public abstract String nowMillisSql();
 
   /** An expression for the current time in a timestamp column, whatever zone the session has. */
-  public String now() {
+  public String nowTimestampSql() {
     return "current_timestamp(6)";
   }
 
-  /** Converts a column that was set to {@link #now} into milliseconds since 1970. */
-  public String toMillis(String timestamp) {
+  /** Converts a column that was set to {@link #nowTimestampSql} into milliseconds since 1970. */
+  public String toMillisSql(String timestamp) {
     return "cast(extract(epoch from " + timestamp + ") * 1000 as bigint)";
   }
 
-  /** The inverse of {@link #toMillis}. */
-  public abstract String toTimestamp(String millis);
+  /** The inverse of {@link #toMillisSql}. */
+  public abstract String toTimestampSql(String millis);
 
   /**
    * Whether a locking query or a deletion waits for every locked row that it scans, and not only
@@ -131,22 +131,22 @@ public abstract class Dialect {
       Object... values)
       throws SQLException {
     String delete = "delete from %s where %s and %s in (%%s)".formatted(table, condition, column);
-    return IdList.update(transaction, delete, keys, values);
+    return IdList.updateInParts(transaction, delete, keys, values);
   }
 
   /**
    * Claims the row with this primary key until the transaction ends. False if another transaction
    * has claimed it.
    */
-  boolean claim(Transaction transaction, String table, List<String> columns, List<Object> key)
+  boolean tryClaimRow(Transaction transaction, String table, List<String> columns, List<Object> key)
       throws SQLException {
     String row =
         "select 1 from %s where %s = ?".formatted(table, String.join(" = ? and ", columns));
-    return transaction.number(transaction.skippingLocked(row), key.toArray()) > 0;
+    return transaction.queryLong(transaction.forUpdateSkipLocked(row), key.toArray()) > 0;
   }
 
   /** Whether this version of the database knows {@code for update skip locked}. */
-  boolean skipsLocked(DatabaseMetaData server) throws SQLException {
+  boolean supportsSkipLocked(DatabaseMetaData server) throws SQLException {
     return true;
   }
 
@@ -154,7 +154,7 @@ public abstract class Dialect {
    * An expression for the id of the session that has locked a row of this table. It is null if the
    * database does not reveal that to every account.
    */
-  public String lockHolder(String table) {
+  public String lockHolderExpression(String table) {
     return "null";
   }
 
@@ -162,17 +162,17 @@ public abstract class Dialect {
    * Inserts a row, or overwrites the row with these keys. All columns are parameters, in order,
    * except those whose name ends in {@code _at}: they are set to the database's time.
    */
-  public abstract String upsert(String table, List<String> keys, List<String> others);
+  public abstract String upsertSql(String table, List<String> keys, List<String> others);
 
   /**
    * Adds to the counters of some rows of table {@code bowline_key_sequence}, and creates missing
    * rows. The parameters of each row are its key, source, topic, key name and the number to add.
    * The statement may return the keys and new counters; if it does not, they are read afterwards.
    */
-  public abstract String count(int rows);
+  public abstract String incrementCountersSql(int rows);
 
   /** A table in a query by primary keys, which must lock no other rows even at SERIALIZABLE. */
-  public String byPrimaryKey(String table) {
+  public String withPrimaryKeyHint(String table) {
     return table;
   }
 
@@ -187,7 +187,7 @@ public abstract class Dialect {
    *
    * @param seconds the time limit of the statement
    */
-  String onLatestRows(String sql, int seconds) {
+  String withoutSnapshotCheck(String sql, int seconds) {
     return sql;
   }
 
@@ -197,15 +197,15 @@ public abstract class Dialect {
   }
 
   /** What to pass to the driver for the value of a parameter. */
-  public Object parameter(Object value) {
+  public Object toDriverValue(Object value) {
     return value;
   }
 
   /**
-   * As {@link #count} for one row, but only if a condition holds, whose parameters come last. Empty
-   * unless it can stand in a {@code with} clause, and returns its counter there.
+   * As {@link #incrementCountersSql} for one row, but only if a condition holds, whose parameters
+   * come last. Empty unless it can stand in a {@code with} clause, and returns its counter there.
    */
-  public Optional<String> countIf(String condition) {
+  public Optional<String> incrementCounterIfSql(String condition) {
     return Optional.empty();
   }
 
@@ -213,17 +213,17 @@ public abstract class Dialect {
    * Whether the driver takes Java arrays as parameters, and the database has {@code unnest},
    * lateral joins and deletions in a {@code with} clause.
    */
-  public boolean hasArrays() {
+  public boolean supportsArrays() {
     return false;
   }
 
   /** Limits a query to as many rows as its last parameter says. */
-  public final String limit(String query) {
-    return limit(query, "?");
+  public final String withLimit(String query) {
+    return withLimit(query, "?");
   }
 
   /** Limits a query to some rows: a number, or {@code ?} for a parameter. */
-  public String limit(String query, String rows) {
+  public String withLimit(String query, String rows) {
     return query + " limit " + rows;
   }
 
@@ -231,7 +231,7 @@ public abstract class Dialect {
    * Compares the first column of an index with a value, in a query that is ordered by all columns
    * of that index and must not be read by another one.
    */
-  public String leadingEquals(String value) {
+  public String leadingColumnEquals(String value) {
     return "= " + value;
   }
 
@@ -239,7 +239,7 @@ public abstract class Dialect {
    * An insert that leaves an existing row with this key unchanged. It either inserts nothing, or
    * fails by {@link #isDuplicate}.
    */
-  public String unlessThere(String insert) {
+  public String ignoringDuplicates(String insert) {
     return insert;
   }
 
@@ -247,12 +247,12 @@ public abstract class Dialect {
    * Inserts those rows that do not exist, in their order and by one statement. It waits for other
    * transactions that have inserted one of them.
    *
-   * @return the {@linkplain InboxInsert#hex keys} of the new rows; empty if the statement inserted
-   *     nothing because a row exists, so that they must be inserted one by one
+   * @return the {@linkplain InboxInsert#toHex keys} of the new rows; empty if the statement
+   *     inserted nothing because a row exists, so that they must be inserted one by one
    */
   public Optional<Set<String>> insertAbsent(Transaction transaction, InboxInsert insert)
       throws SQLException {
-    String sql = "insert" + InboxInsert.INTO + insert.values(millis());
+    String sql = "insert" + InboxInsert.INTO_CLAUSE + insert.valuesClause(nowMillisSql());
     return transaction.insertIfAbsent(sql, insert.parameters())
         ? Optional.of(insert.hexKeys())
         : Optional.empty();
@@ -263,7 +263,7 @@ public abstract class Dialect {
    * and token as parameters. For databases on which an update that finds no row locks the gap, so
    * that two transactions which then insert the row end in a deadlock; empty for all others.
    */
-  public Optional<String> raiseFence() {
+  public Optional<String> raiseFenceSql() {
     return Optional.empty();
   }
 
@@ -271,7 +271,7 @@ public abstract class Dialect {
    * How to cancel a statement, where the driver's own time limit must not be used: see {@link
    * TimedStatement}.
    */
-  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement)
+  Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement)
       throws SQLException {
     return Optional.empty();
   }
@@ -282,19 +282,20 @@ public abstract class Dialect {
   abstract boolean isInTransaction(Connection connection) throws SQLException;
 
   /**
-   * Begins a transaction at READ COMMITTED with an {@linkplain #limitIdle idle limit}, on a
+   * Begins a transaction at READ COMMITTED with an {@linkplain #setIdleTimeout idle limit}, on a
    * connection without auto-commit.
    *
-   * @param usual the isolation level of the first connection; others may have another one
+   * @param defaultIsolation the isolation level of the first connection; others may have another
+   *     one
    */
-  abstract TransactionSettings begin(Connection connection, int usual, TimeLimits limits)
-      throws SQLException;
+  abstract TransactionSettings beginReadCommitted(
+      Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException;
 
   /**
    * Has the database end the current transaction if its client is silent for this long. Otherwise a
    * node that is paused or cut off would keep its locks until TCP gives up, which takes hours.
    */
-  TransactionSettings limitIdle(Connection connection, Duration idle) throws SQLException {
+  TransactionSettings setIdleTimeout(Connection connection, Duration idle) throws SQLException {
     return TransactionSettings.NONE;
   }
 
@@ -311,17 +312,17 @@ public abstract class Dialect {
   /**
    * A setting that ends with its transaction, and whose changes the server reports by itself.
    *
-   * @param raise the statement that sets it
+   * @param raiseSql the statement that sets it
    * @param evidence exists only if the transaction that has set it goes on; it may be missing even
    *     then
    */
-  record Flag(String raise, TransactionCheck.Evidence evidence) {}
+  record Flag(String raiseSql, TransactionCheck.Evidence evidence) {}
 
   /**
    * Returns the flag that a transaction can raise; empty if this connection has no flag, or the
    * flag is raised already.
    */
-  Optional<Flag> flag(Connection connection) {
+  Optional<Flag> availableFlag(Connection connection) {
     return Optional.empty();
   }
 
@@ -334,7 +335,7 @@ public abstract class Dialect {
    * A statement that has the commit of this transaction wait for the disk although the server is
    * set not to. Empty if the database cannot do so.
    */
-  Optional<String> commitToDisk() {
+  Optional<String> durableCommitSql() {
     return Optional.empty();
   }
 
@@ -342,7 +343,7 @@ public abstract class Dialect {
    * A statement that has this transaction use indexes even if the statistics describe a table that
    * is almost empty. Empty if the database does so by itself.
    */
-  Optional<String> useIndexes() {
+  Optional<String> forceIndexesSql() {
     return Optional.empty();
   }
 
@@ -351,17 +352,17 @@ public abstract class Dialect {
    * next id. It has a row only if a table has a number of rows, which are its parameters. Empty if
    * the database soon removes the index entries of deleted rows.
    */
-  public Optional<String> horizon() {
+  public Optional<String> transactionHorizonQuery() {
     return Optional.empty();
   }
 
   /** Whether the driver can send several statements that return rows in one round trip. */
-  boolean combinesQueries(Connection connection) {
+  boolean canCombineQueries(Connection connection) {
     return false;
   }
 
   /** Whether a commit can follow a query in its round trip, and the driver then sends no other. */
-  boolean combinesCommit(Connection connection) {
+  boolean canCombineCommit(Connection connection) {
     return false;
   }
 
@@ -375,7 +376,7 @@ public abstract class Dialect {
    * Has statements wait this long for locks, where the time limit of a statement does not apply to
    * that wait.
    */
-  Undo waitForLocks(Connection connection, int seconds) throws SQLException {
+  Undo setLockTimeout(Connection connection, int seconds) throws SQLException {
     return () -> {};
   }
 
@@ -395,7 +396,8 @@ public abstract class Dialect {
    *
    * @param name an SQL identifier for the mark
    */
-  abstract TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException;
+  abstract TransactionCheck.Evidence markTransaction(Connection connection, String name)
+      throws SQLException;
 
   /**
    * Whether a row that this transaction inserted into a table may be missing because of a rollback
@@ -422,10 +424,10 @@ public abstract class Dialect {
   // Failures
 
   /** Whether a transaction that failed by this may succeed if it is repeated from the start. */
-  final boolean again(SQLException failure) {
-    return lost(failure)
+  final boolean isRetryable(SQLException failure) {
+    return isConflict(failure)
         // Another transaction has inserted the row meanwhile.
-        || state(failure).startsWith("23");
+        || sqlStateOf(failure).startsWith("23");
   }
 
   /**
@@ -433,51 +435,53 @@ public abstract class Dialect {
    * server can only read.
    */
   public final boolean needsNewConnection(SQLException failure) {
-    return state(failure).startsWith("08") || isBroken(failure) || isReadOnly(failure);
+    return sqlStateOf(failure).startsWith("08")
+        || isConnectionBroken(failure)
+        || isReadOnly(failure);
   }
 
   /** Whether a transaction lost against another: serialization failure, deadlock, lock timeout. */
-  public boolean lost(SQLException failure) {
-    return state(failure).equals("40001");
+  public boolean isConflict(SQLException failure) {
+    return sqlStateOf(failure).equals("40001");
   }
 
   /** Whether the database rolled a transaction back: serialization failure, deadlock. */
   final boolean isRolledBack(SQLException failure) {
-    return state(failure).startsWith("40");
+    return sqlStateOf(failure).startsWith("40");
   }
 
   /** Whether a row with this key exists, and nothing else: another error would lose a message. */
   public boolean isDuplicate(SQLException failure) {
-    return state(failure).equals("23505");
+    return sqlStateOf(failure).equals("23505");
   }
 
   /** Whether the connection is broken or the server is going down, beyond the standard states. */
-  abstract boolean isBroken(SQLException failure);
+  abstract boolean isConnectionBroken(SQLException failure);
 
   /** Whether the database cannot write anything: no space, no memory, read-only. */
-  abstract boolean isUnable(SQLException failure);
+  abstract boolean isUnableToWrite(SQLException failure);
 
   /** Whether the server can only read, as a replica does, or a primary that was replaced. */
   abstract boolean isReadOnly(SQLException failure);
 
   /** A sentence to append to a failure that a setting causes; empty for all others. */
-  String remedy(SQLException failure) {
+  String adviceFor(SQLException failure) {
     return "";
   }
 
   // Shared code for the subclasses
 
   /** The version as one number: 1006 for 10.6. */
-  static int version(DatabaseMetaData server) throws SQLException {
+  static int versionNumber(DatabaseMetaData server) throws SQLException {
     return 100 * server.getDatabaseMajorVersion() + server.getDatabaseMinorVersion();
   }
 
-  public static String state(SQLException failure) {
+  public static String sqlStateOf(SQLException failure) {
     return String.valueOf(failure.getSQLState());
   }
 
   /** A class of a driver; empty if that driver is not on the class path. */
-  static Optional<Class<?>> driverClass(String name) {
+  static Optional<Class<?>> findDriverClass(String name) {
     try {
       return Optional.of(Class.forName(name));
     } catch (ClassNotFoundException otherDriver) {
@@ -486,16 +490,16 @@ public abstract class Dialect {
   }
 
   /** Runs a query for one boolean; false if it returns no row. */
-  public final boolean ask(Connection connection, String question) throws SQLException {
+  public final boolean queryBoolean(Connection connection, String query) throws SQLException {
     return new Transaction(connection, this)
-        .first(question, row -> row.getBoolean(1))
+        .queryFirst(query, row -> row.getBoolean(1))
         .orElse(false);
   }
 
   /** Runs a query for one value, and returns it as text; empty for SQL's null. */
-  static Optional<String> text(Connection connection, String question) throws SQLException {
+  static Optional<String> queryText(Connection connection, String query) throws SQLException {
     try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery(question)) {
+        ResultSet row = statement.executeQuery(query)) {
       return Optional.ofNullable(row.next() ? row.getString(1) : null);
     }
   }
@@ -507,23 +511,23 @@ public abstract class Dialect {
   }
 
   /** Joins the names of the key columns and the other columns with commas. */
-  static String names(List<String> keys, List<String> others) {
+  static String joinColumnNames(List<String> keys, List<String> others) {
     return Stream.of(keys, others).flatMap(List::stream).collect(Collectors.joining(", "));
   }
 
   /**
-   * The value list for {@link #upsert}: the current time for each time column, and a parameter for
-   * each other column.
+   * The value list for {@link #upsertSql}: the current time for each time column, and a parameter
+   * for each other column.
    */
-  final String values(List<String> keys, List<String> others) {
+  final String upsertValueList(List<String> keys, List<String> others) {
     return Stream.of(keys, others)
         .flatMap(List::stream)
-        .map(column -> column.endsWith("_at") ? now() : "?")
+        .map(column -> column.endsWith("_at") ? nowTimestampSql() : "?")
         .collect(Collectors.joining(", "));
   }
 
   /** Sets each column to a value, in which {@code %s} stands for the column. */
-  static String set(List<String> columns, String value) {
+  static String assignmentList(List<String> columns, String value) {
     return columns.stream()
         .map(column -> column + " = " + value.formatted(column))
         .collect(Collectors.joining(", "));

@@ -32,7 +32,7 @@ public final class Dialects {
     String product = database.getDatabaseProductName();
     String name = product.toLowerCase(Locale.ROOT);
     return ALL.stream()
-        .filter(dialect -> dialect.products().contains(name))
+        .filter(dialect -> dialect.productNames().contains(name))
         .findFirst()
         .orElseThrow(
             () ->

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * cannot commit or roll back, and its statements that commit implicitly are refused.
  */
 public final class GuardedConnection {
-  private static final List<Class<?>> OBSERVED =
+  private static final List<Class<?>> PROXIED_TYPES =
       List.of(
           CallableStatement.class,
           PreparedStatement.class,
@@ -32,32 +32,32 @@ public final class GuardedConnection {
 
   private final Connection connection;
   private final Dialect dialect;
-  private final TransactionCheck check;
-  private final boolean ofHandler;
-  private final boolean managed;
-  private final Connection guarded;
-  private volatile boolean over;
-  private volatile @Nullable SQLException last;
+  private final TransactionCheck transactionCheck;
+  private final boolean lentToHandler;
+  private final boolean hasTransactionManager;
+  private final Connection connectionProxy;
+  private volatile boolean handlerReturned;
+  private volatile @Nullable SQLException lastFailure;
 
   private GuardedConnection(
       Connection connection,
       Dialect dialect,
-      TransactionCheck check,
-      boolean ofHandler,
-      boolean managed) {
+      TransactionCheck transactionCheck,
+      boolean lentToHandler,
+      boolean hasTransactionManager) {
     this.connection = connection;
     this.dialect = dialect;
-    this.check = check;
-    this.ofHandler = ofHandler;
-    this.managed = managed;
-    this.guarded = proxy(Connection.class, connection, "");
+    this.transactionCheck = transactionCheck;
+    this.lentToHandler = lentToHandler;
+    this.hasTransactionManager = hasTransactionManager;
+    this.connectionProxy = newProxy(Connection.class, connection, "");
   }
 
   /**
    * Guards the connection of a handler, which runs at READ COMMITTED unless a manager has begun the
    * transaction.
    */
-  public static GuardedConnection ofHandler(
+  public static GuardedConnection forHandler(
       Connection connection, Dialect dialect, TransactionCheck check, boolean managed) {
     return new GuardedConnection(connection, dialect, check, true, managed);
   }
@@ -66,16 +66,16 @@ public final class GuardedConnection {
    * Wraps the connection for work in the caller's own transaction: calls are observed, but none is
    * refused.
    */
-  public static Connection observed(
+  public static Connection observingProxy(
       Connection connection, Dialect dialect, TransactionCheck check) {
-    return new GuardedConnection(connection, dialect, check, false, false).guarded;
+    return new GuardedConnection(connection, dialect, check, false, false).connectionProxy;
   }
 
   /**
    * Returns the target of a guarded connection, and any other connection unchanged. The transaction
    * check does not see calls on the result, so it is only for calls that run no statement.
    */
-  static Connection behind(Connection lent) {
+  static Connection withoutGuard(Connection lent) {
     return Proxy.isProxyClass(lent.getClass())
             && Proxy.getInvocationHandler(lent) instanceof Guard guard
         ? (Connection) guard.target
@@ -83,27 +83,27 @@ public final class GuardedConnection {
   }
 
   /** The connection that is passed to the handler. */
-  public Connection guarded() {
-    return guarded;
+  public Connection connectionProxy() {
+    return connectionProxy;
   }
 
   /** The handler has returned: its connection, and everything obtained from it, stops working. */
-  public void end() {
-    over = true;
+  public void invalidate() {
+    handlerReturned = true;
   }
 
   /** Whether the connection threw this exception last; otherwise it comes from elsewhere. */
-  public boolean threw(SQLException failure) {
-    return failure == last;
+  public boolean isLastFailure(SQLException failure) {
+    return failure == lastFailure;
   }
 
-  private int isolation() throws SQLException {
-    return managed && !over
+  private int isolationLevel() throws SQLException {
+    return hasTransactionManager && !handlerReturned
         ? connection.getTransactionIsolation()
         : Connection.TRANSACTION_READ_COMMITTED;
   }
 
-  private <T> T proxy(Class<T> type, Object target, String prepared) {
+  private <T> T newProxy(Class<T> type, Object target, String prepared) {
     ClassLoader loader = GuardedConnection.class.getClassLoader();
     Guard guard = new Guard(target, prepared);
     return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, guard));
@@ -114,11 +114,11 @@ public final class GuardedConnection {
     private final Object target;
 
     /** The first word of the statement, if the target is a prepared one; otherwise empty. */
-    private final String prepared;
+    private final String preparedKeyword;
 
-    Guard(Object target, String prepared) {
+    Guard(Object target, String preparedKeyword) {
       this.target = target;
-      this.prepared = prepared;
+      this.preparedKeyword = preparedKeyword;
     }
 
     @Override
@@ -129,37 +129,38 @@ public final class GuardedConnection {
         case "equals" -> proxy == first;
         case "hashCode" -> System.identityHashCode(proxy);
         case "toString" ->
-            ofHandler
+            lentToHandler
                 ? target.getClass().getSimpleName() + " lent to a handler"
                 : target.toString();
-        case "getConnection" -> guarded;
-        case "getTransactionIsolation" -> ofHandler ? (Object) isolation() : called(method, args);
+        case "getConnection" -> connectionProxy;
+        case "getTransactionIsolation" ->
+            lentToHandler ? (Object) isolationLevel() : invokeTarget(method, args);
         case "unwrap" ->
             first instanceof Class<?> type && type.isInstance(proxy)
                 ? proxy
-                : unwrapped(method, args);
-        default -> passed(method, args, first);
+                : unwrapUnobserved(method, args);
+        default -> checkAndInvoke(method, args, first);
       };
     }
 
-    private @Nullable Object unwrapped(Method method, @Nullable Object @Nullable [] args)
+    private @Nullable Object unwrapUnobserved(Method method, @Nullable Object @Nullable [] args)
         throws Throwable {
-      if (over) {
-        return afterwards(method);
+      if (handlerReturned) {
+        return answerAfterHandlerReturned(method);
       }
-      check.unobserved();
-      return called(method, args);
+      transactionCheck.beforeUnobservedAccess();
+      return invokeTarget(method, args);
     }
 
-    private @Nullable Object passed(
+    private @Nullable Object checkAndInvoke(
         Method method, @Nullable Object @Nullable [] args, @Nullable Object first)
         throws Throwable {
-      if (over) {
-        return afterwards(method);
+      if (handlerReturned) {
+        return answerAfterHandlerReturned(method);
       }
       String name = method.getName();
-      if (target == connection && ofHandler) {
-        refuse(method, first);
+      if (target == connection && lentToHandler) {
+        refuseIfForbidden(method, first);
         if (name.equals("setTransactionIsolation")) {
           return null; // the level is set already, and a pool would keep the change
         }
@@ -167,30 +168,30 @@ public final class GuardedConnection {
       boolean executes = name.startsWith("execute") || name.equals("addBatch");
       String sql =
           first instanceof String text && (executes || name.startsWith("prepare")) ? text : null;
-      String word = sql == null ? prepared : SqlText.firstWord(sql);
+      String word = sql == null ? preparedKeyword : SqlText.firstWord(sql);
       if (sql != null && SqlText.endsTransaction(dialect, sql)) {
-        ending(word, "The statement '" + sql.strip().split("\\s", 2)[0] + " …'");
+        beforeTransactionEnds(word, "The statement '" + sql.strip().split("\\s", 2)[0] + " …'");
       } else if (name.equals("commit") || (name.equals("rollback") && first == null)) {
-        ending(name, name + "()");
+        beforeTransactionEnds(name, name + "()");
       }
       String action = executes && !name.endsWith("Batch") ? word : name;
-      before(action, word);
-      Object result = called(method, args);
+      notifyCheckBefore(action, word);
+      Object result = invokeTarget(method, args);
       if (action.equals("rollback")) {
-        check.rolledBackToSavepoint();
+        transactionCheck.onRollbackToSavepoint();
       }
-      return lent(result, sql == null || executes ? "" : word);
+      return proxyIfJdbcObject(result, sql == null || executes ? "" : word);
     }
 
-    private @Nullable Object called(Method method, @Nullable Object @Nullable [] args)
+    private @Nullable Object invokeTarget(Method method, @Nullable Object @Nullable [] args)
         throws Throwable {
       try {
         return method.invoke(target, args);
       } catch (InvocationTargetException failure) {
         Throwable thrown = failure.getCause() == null ? failure : failure.getCause();
         if (thrown instanceof SQLException sql) {
-          last = sql;
-          check.failed(sql);
+          lastFailure = sql;
+          transactionCheck.onCallFailed(sql);
         }
         throw thrown;
       }
@@ -203,30 +204,30 @@ public final class GuardedConnection {
    * @param action the name of a method, or the first word of the statement that it executes
    * @param word the first word of the statement that the call is about; empty if there is none
    */
-  private void before(String action, String word) throws SQLException {
+  private void notifyCheckBefore(String action, String word) throws SQLException {
     switch (action) {
-      case "setSavepoint", "savepoint" -> check.beforeSavepoint();
-      case "executeBatch", "executeLargeBatch" -> check.beforeBatch();
+      case "setSavepoint", "savepoint" -> transactionCheck.beforeSavepoint();
+      case "executeBatch", "executeLargeBatch" -> transactionCheck.beforeBatch();
       default -> {}
     }
     if (word.equals("call")) {
-      check.beforeProcedure();
+      transactionCheck.beforeProcedure();
     }
   }
 
   /** The user code is about to end the transaction. */
-  private void ending(String how, String what) throws SQLException {
-    if (ofHandler) {
-      throw notTheHandlers(what);
+  private void beforeTransactionEnds(String how, String what) throws SQLException {
+    if (lentToHandler) {
+      throw forbiddenCallError(what);
     }
     if (!how.equals("rollback")) {
-      check.verify();
+      transactionCheck.verifyIntact();
     }
-    check.restart();
+    transactionCheck.resetForNextTransaction();
   }
 
   /** After the handler has returned, closing does nothing, and all other calls fail. */
-  private static @Nullable Object afterwards(Method method) throws SQLException {
+  private static @Nullable Object answerAfterHandlerReturned(Method method) throws SQLException {
     return switch (method.getName()) {
       case "close" -> null;
       case "isClosed" -> true;
@@ -239,21 +240,22 @@ public final class GuardedConnection {
     };
   }
 
-  private void refuse(Method method, @Nullable Object first) throws SQLException {
+  private void refuseIfForbidden(Method method, @Nullable Object first) throws SQLException {
     boolean refused =
         switch (method.getName()) {
           case "commit", "close", "abort", "setNetworkTimeout" -> true;
           case "rollback" -> first == null; // a rollback to a savepoint is allowed
           case "setAutoCommit", "setReadOnly" -> Boolean.TRUE.equals(first);
-          case "setTransactionIsolation" -> first instanceof Integer level && level != isolation();
+          case "setTransactionIsolation" ->
+              first instanceof Integer level && level != isolationLevel();
           default -> false;
         };
     if (refused) {
-      throw notTheHandlers(method.getName() + "()");
+      throw forbiddenCallError(method.getName() + "()");
     }
   }
 
-  private static IllegalStateException notTheHandlers(String what) {
+  private static IllegalStateException forbiddenCallError(String what) {
     return new IllegalStateException(
         what
             + " cannot be used by a handler on its connection: the transaction is committed after"
@@ -263,11 +265,11 @@ public final class GuardedConnection {
             + " a ManagedTransactionFactory with closeConnection=false");
   }
 
-  private @Nullable Object lent(@Nullable Object result, String prepared) {
+  private @Nullable Object proxyIfJdbcObject(@Nullable Object result, String prepared) {
     if (result instanceof Wrapper) {
-      for (Class<?> type : OBSERVED) {
+      for (Class<?> type : PROXIED_TYPES) {
         if (type.isInstance(result)) {
-          return proxy(type, result, prepared);
+          return newProxy(type, result, prepared);
         }
       }
     }

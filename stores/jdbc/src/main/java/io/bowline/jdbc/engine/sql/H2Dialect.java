@@ -12,34 +12,34 @@ import java.util.Set;
 
 /** The SQL dialect of H2. */
 final class H2Dialect extends Dialect {
-  private static final String HOLDS =
+  private static final String HAS_UNCOMMITTED_CHANGES =
       "select contains_uncommitted from information_schema.sessions"
           + " where session_id = session_id()";
 
   /** H2 does not infer the types of parameters in a list of rows. */
-  private static final String ROW =
+  private static final String COUNTER_ROW_PLACEHOLDERS =
       "(cast(? as binary(16)), cast(? as varchar), cast(? as varchar), cast(? as varchar),"
           + " cast(? as bigint), current_timestamp(6))";
 
-  private static final String TRANSACTION_ID = "select transaction_id()";
+  private static final String SELECT_TRANSACTION_ID = "select transaction_id()";
 
   /**
    * A write that gives the transaction an id. It changes nothing that outlives the session, needs
    * no right and does not commit.
    */
-  private static final String CHANGE =
+  private static final String FORCE_TRANSACTION_ID =
       "create local temporary table if not exists bowline_mark (n integer) transactional;"
           + " insert into bowline_mark values (1); delete from bowline_mark";
 
-  private static final String LOCK_TIMEOUT = "HYT00";
-  private static final String CONCURRENT_UPDATE = "90131";
+  private static final String LOCK_TIMEOUT_STATE = "HYT00";
+  private static final String CONCURRENT_UPDATE_STATE = "90131";
 
   /** The SQL states for a broken connection and for a database that is closed. */
-  private static final Set<String> BROKEN = Set.of("90067", "90098", "90121");
+  private static final Set<String> BROKEN_CONNECTION_STATES = Set.of("90067", "90098", "90121");
 
-  private static final String READ_ONLY = "90097";
+  private static final String READ_ONLY_STATE = "90097";
 
-  private static final Set<String> UNABLE = Set.of("90028", "90031");
+  private static final Set<String> IO_ERROR_STATES = Set.of("90028", "90031");
 
   @Override
   String name() {
@@ -47,7 +47,7 @@ final class H2Dialect extends Dialect {
   }
 
   @Override
-  Set<String> products() {
+  Set<String> productNames() {
     return Set.of("h2");
   }
 
@@ -60,48 +60,52 @@ final class H2Dialect extends Dialect {
   }
 
   @Override
-  public String tableIsReadable() {
+  public String tableIsReadableQuery() {
     return "select count(*) > 0 from information_schema.tables where table_schema = current_schema"
         + " and lower(table_name) = ?";
   }
 
   @Override
-  public String tableBytes() {
+  public String tableBytesQuery() {
     return "select disk_space_used(?)";
   }
 
   @Override
-  String usableIndexes() {
+  String usableIndexQuery() {
     return "select count(*) from information_schema.indexes where table_schema = current_schema"
         + " and lower(table_name) = ? and lower(index_name) = ?";
   }
 
   @Override
-  public String millis() {
-    return toMillis("current_timestamp");
+  public String nowMillisSql() {
+    return toMillisSql("current_timestamp");
   }
 
   @Override
-  public String toTimestamp(String millis) {
+  public String toTimestampSql(String millis) {
     return "dateadd(millisecond, cast(%s as bigint), timestamp with time zone '1970-01-01 00:00:00Z')"
         .formatted(millis);
   }
 
   @Override
-  boolean skipsLocked(DatabaseMetaData server) throws SQLException {
-    return version(server) >= 202;
+  boolean supportsSkipLocked(DatabaseMetaData server) throws SQLException {
+    return versionNumber(server) >= 202;
   }
 
   @Override
-  public String upsert(String table, List<String> keys, List<String> others) {
+  public String upsertSql(String table, List<String> keys, List<String> others) {
     return "merge into %s (%s) key (%s) values (%s)"
-        .formatted(table, names(keys, others), String.join(", ", keys), values(keys, others));
+        .formatted(
+            table,
+            joinColumnNames(keys, others),
+            String.join(", ", keys),
+            upsertValueList(keys, others));
   }
 
   @Override
-  public String count(int rows) {
+  public String incrementCountersSql(int rows) {
     return "merge into bowline_key_sequence t using (values "
-        + String.join(", ", Collections.nCopies(rows, ROW))
+        + String.join(", ", Collections.nCopies(rows, COUNTER_ROW_PLACEHOLDERS))
         + ") s (sequence_key, source, topic, key_name, last_number, drawn_at)"
         + " on t.sequence_key = s.sequence_key when matched then update set"
         + " last_number = t.last_number + s.last_number, drawn_at = s.drawn_at"
@@ -111,32 +115,32 @@ final class H2Dialect extends Dialect {
 
   @Override
   boolean isInTransaction(Connection connection) throws SQLException {
-    return ask(connection, HOLDS);
+    return queryBoolean(connection, HAS_UNCOMMITTED_CHANGES);
   }
 
   /** H2 has isolation levels only for sessions, and no idle limit. */
   @Override
-  TransactionSettings begin(Connection connection, int usual, TimeLimits limits)
+  TransactionSettings beginReadCommitted(Connection connection, int usual, TimeLimits limits)
       throws SQLException {
     int before = connection.getTransactionIsolation();
     if (before == Connection.TRANSACTION_READ_COMMITTED) {
       return TransactionSettings.NONE;
     }
     connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-    return TransactionSettings.ofSession(() -> connection.setTransactionIsolation(before));
+    return TransactionSettings.sessionScoped(() -> connection.setTransactionIsolation(before));
   }
 
   /** H2's own time limit of a statement would apply to all later ones of the session. */
   @Override
-  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement) {
+  Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement) {
     return Optional.of(statement::cancel);
   }
 
   /** H2 waits for its own lock timeout, 2 s by default, whatever the limit of the statement is. */
   @Override
-  Undo waitForLocks(Connection connection, int seconds) throws SQLException {
-    Connection session = GuardedConnection.behind(connection);
-    String before = text(session, "select lock_timeout()").orElseThrow();
+  Undo setLockTimeout(Connection connection, int seconds) throws SQLException {
+    Connection session = GuardedConnection.withoutGuard(connection);
+    String before = queryText(session, "select lock_timeout()").orElseThrow();
     if (Long.parseLong(before) == seconds * 1_000L) {
       return () -> {}; // each setting empties the caches of parsed statements
     }
@@ -146,18 +150,19 @@ final class H2Dialect extends Dialect {
 
   /** H2 ignores the release of a savepoint. A transaction has an id from its first change on. */
   @Override
-  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
-    if (text(connection, TRANSACTION_ID).isEmpty()) {
-      execute(connection, CHANGE);
+  TransactionCheck.Evidence markTransaction(Connection connection, String name)
+      throws SQLException {
+    if (queryText(connection, SELECT_TRANSACTION_ID).isEmpty()) {
+      execute(connection, FORCE_TRANSACTION_ID);
     }
-    Optional<String> id = text(connection, TRANSACTION_ID);
-    return () -> id.equals(text(connection, TRANSACTION_ID));
+    Optional<String> id = queryText(connection, SELECT_TRANSACTION_ID);
+    return () -> id.equals(queryText(connection, SELECT_TRANSACTION_ID));
   }
 
   /** The lock on the table outlives a rollback to a savepoint. */
   @Override
   public boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
-    return ask(
+    return queryBoolean(
         connection,
         "select count(*) > 0 from information_schema.locks where session_id = session_id()"
             + " and lower(table_name) = '%s'".formatted(table));
@@ -165,26 +170,27 @@ final class H2Dialect extends Dialect {
 
   @Override
   boolean commitsImplicitly(String first, String second) {
-    return DEFINES.contains(first);
+    return DDL_KEYWORDS.contains(first);
   }
 
   @Override
-  public boolean lost(SQLException failure) {
-    return super.lost(failure) || Set.of(LOCK_TIMEOUT, CONCURRENT_UPDATE).contains(state(failure));
+  public boolean isConflict(SQLException failure) {
+    return super.isConflict(failure)
+        || Set.of(LOCK_TIMEOUT_STATE, CONCURRENT_UPDATE_STATE).contains(sqlStateOf(failure));
   }
 
   @Override
-  boolean isBroken(SQLException failure) {
-    return BROKEN.contains(state(failure));
+  boolean isConnectionBroken(SQLException failure) {
+    return BROKEN_CONNECTION_STATES.contains(sqlStateOf(failure));
   }
 
   @Override
-  boolean isUnable(SQLException failure) {
-    return isReadOnly(failure) || UNABLE.contains(state(failure));
+  boolean isUnableToWrite(SQLException failure) {
+    return isReadOnly(failure) || IO_ERROR_STATES.contains(sqlStateOf(failure));
   }
 
   @Override
   boolean isReadOnly(SQLException failure) {
-    return state(failure).equals(READ_ONLY);
+    return sqlStateOf(failure).equals(READ_ONLY_STATE);
   }
 }

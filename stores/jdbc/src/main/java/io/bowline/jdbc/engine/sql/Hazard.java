@@ -8,10 +8,10 @@ import java.util.function.Predicate;
 /**
  * A setting of a database or table under which stores cannot keep their promises.
  *
- * @param text names the setting, its consequence, and what to do
- * @param affects by the name of a table
+ * @param description names the setting, its consequence, and what to do
+ * @param affectsTable by the name of a table
  */
-record Hazard(String text, Severity severity, Predicate<String> affects) {
+record Hazard(String description, Severity severity, Predicate<String> affectsTable) {
   enum Severity {
     /** A store refuses the database. */
     FATAL,
@@ -29,26 +29,27 @@ record Hazard(String text, Severity severity, Predicate<String> affects) {
    * The tables of stores that promise only a best effort, and need no transaction of several
    * statements.
    */
-  private static final List<String> BEST_EFFORT = List.of("bowline_dedupe", "bowline_attempt");
+  private static final List<String> BEST_EFFORT_TABLES =
+      List.of("bowline_dedupe", "bowline_attempt");
 
   /**
    * The tables that must lose no commit: their rows stand for messages that the broker has
    * acknowledged, or will never see.
    */
-  static final List<String> NEED_EVERY_COMMIT =
+  static final List<String> TABLES_NEEDING_DURABLE_COMMITS =
       List.of("bowline_inbox", "bowline_version", "bowline_outbox", "bowline_retry_message");
 
   /** A table that has no transactions, or does not survive a crash. */
   static Hazard ofTable(String table, String text) {
     return new Hazard(
-        text, BEST_EFFORT.contains(table) ? Severity.RISK : Severity.FATAL, table::equals);
+        text, BEST_EFFORT_TABLES.contains(table) ? Severity.RISK : Severity.FATAL, table::equals);
   }
 
-  boolean fatal() {
+  boolean isFatal() {
     return severity == Severity.FATAL;
   }
 
   boolean affectsAny(Collection<String> tables) {
-    return tables.stream().anyMatch(affects);
+    return tables.stream().anyMatch(affectsTable);
   }
 }

@@ -12,24 +12,24 @@ import java.util.List;
  */
 public final class IdList {
   /** The most ids in one statement. */
-  private static final int AT_ONCE = 1_024;
+  private static final int MAX_IDS_PER_UPDATE = 1_024;
 
   /** The most ids in one query. Sessions on MariaDB and MySQL often select at most 1,000 rows. */
-  static final int READ_AT_ONCE = 512;
+  static final int MAX_IDS_PER_QUERY = 512;
 
   private IdList() {}
 
   /** Splits a list into parts of this size. */
-  public static <T> List<List<T>> parts(List<T> all, int most) {
+  public static <T> List<List<T>> partition(List<T> all, int partSize) {
     List<List<T>> parts = new ArrayList<>();
-    for (int from = 0; from < all.size(); from += most) {
-      parts.add(all.subList(from, Math.min(all.size(), from + most)));
+    for (int from = 0; from < all.size(); from += partSize) {
+      parts.add(all.subList(from, Math.min(all.size(), from + partSize)));
     }
     return parts;
   }
 
   /** The length with padding: a power of two. */
-  public static int padded(List<?> ids) {
+  public static int paddedSize(List<?> ids) {
     return Math.max(1, Integer.highestOneBit(2 * ids.size() - 1));
   }
 
@@ -37,11 +37,12 @@ public final class IdList {
    * Runs a statement for all ids, in parts: {@code %s} stands for the ids, which follow the other
    * parameters. Returns how many rows it changed.
    */
-  public static int update(Transaction transaction, String sql, List<?> ids, Object... before)
+  public static int updateInParts(
+      Transaction transaction, String sql, List<?> ids, Object... leadingValues)
       throws SQLException {
     int changed = 0;
-    for (List<?> some : parts(ids, AT_ONCE)) {
-      changed += transaction.update(withMarks(sql, some), values(before, some));
+    for (List<?> some : partition(ids, MAX_IDS_PER_UPDATE)) {
+      changed += transaction.update(withPlaceholders(sql, some), bindValues(leadingValues, some));
     }
     return changed;
   }
@@ -50,27 +51,29 @@ public final class IdList {
    * Runs a query for all ids, in parts: {@code %s} stands for the ids, which follow the other
    * parameters.
    */
-  public static <T> List<T> list(
+  public static <T> List<T> queryInParts(
       Transaction transaction,
       String query,
       Transaction.RowReader<T> reader,
       List<?> ids,
-      Object... before)
+      Object... leadingValues)
       throws SQLException {
     List<T> all = new ArrayList<>(ids.size());
-    for (List<?> some : parts(ids, READ_AT_ONCE)) {
-      all.addAll(transaction.list(withMarks(query, some), reader, values(before, some)));
+    for (List<?> some : partition(ids, MAX_IDS_PER_QUERY)) {
+      all.addAll(
+          transaction.queryList(
+              withPlaceholders(query, some), reader, bindValues(leadingValues, some)));
     }
     return all;
   }
 
-  private static String withMarks(String sql, List<?> ids) {
-    return sql.formatted("?" + ", ?".repeat(padded(ids) - 1));
+  private static String withPlaceholders(String sql, List<?> ids) {
+    return sql.formatted("?" + ", ?".repeat(paddedSize(ids) - 1));
   }
 
   /** The leading parameters followed by the ids, with the last id repeated as padding. */
-  private static Object[] values(Object[] before, List<?> ids) {
-    Object[] values = Arrays.copyOf(before, before.length + padded(ids));
+  private static Object[] bindValues(Object[] before, List<?> ids) {
+    Object[] values = Arrays.copyOf(before, before.length + paddedSize(ids));
     for (int i = before.length; i < values.length; i++) {
       values[i] = ids.get(Math.min(i - before.length, ids.size() - 1));
     }

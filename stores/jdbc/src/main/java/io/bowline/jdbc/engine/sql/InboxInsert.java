@@ -15,27 +15,27 @@ import java.util.stream.Stream;
  */
 public record InboxInsert(byte[] groupKey, String group, List<Row> rows) {
   /** The most rows of one statement, whose parameters databases limit to 65,535. */
-  public static final int MOST_ROWS = 10_000;
+  public static final int MAX_ROWS_PER_STATEMENT = 10_000;
 
   public static final String COLUMNS =
       "message_key, group_key, topic, group_name, message_id, done_at";
 
-  static final String INTO = " into bowline_inbox (" + COLUMNS + ") ";
+  static final String INTO_CLAUSE = " into bowline_inbox (" + COLUMNS + ") ";
 
   /** The row of one message. */
   public record Row(byte[] key, String topic, String id) {}
 
   /** Formats a row key as hexadecimal text, so that sets can compare it. */
-  public static String hex(byte[] key) {
+  public static String toHex(byte[] key) {
     return HexFormat.of().formatHex(key);
   }
 
   Set<String> hexKeys() {
-    return rows.stream().map(row -> hex(row.key)).collect(Collectors.toSet());
+    return rows.stream().map(row -> toHex(row.key)).collect(Collectors.toSet());
   }
 
   /** A list of values for {@link #parameters}, with this expression for the time. */
-  String values(String time) {
+  String valuesClause(String time) {
     String row = "(?, ?, ?, ?, ?, " + time + ")";
     return "values " + String.join(", ", Collections.nCopies(rows.size(), row));
   }

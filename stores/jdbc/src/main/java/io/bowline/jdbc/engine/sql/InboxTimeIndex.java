@@ -36,7 +36,7 @@ public final class InboxTimeIndex {
 
   /** Whether the table has the index. Each call asks the database. */
   public static boolean exists(Transaction transaction) throws SQLException {
-    return transaction.dialect() instanceof PostgresqlDialect && transaction.number(EXISTS) > 0;
+    return transaction.dialect() instanceof PostgresqlDialect && transaction.queryLong(EXISTS) > 0;
   }
 
   /** Reads columns of those of these rows that exist, on any database and with either index. */
@@ -49,18 +49,18 @@ public final class InboxTimeIndex {
     String select = "select " + columns + " from bowline_inbox where ";
     List<byte[]> keys = rows.stream().map(Locator::key).toList();
     if (!(transaction.dialect() instanceof PostgresqlDialect)) {
-      return IdList.list(transaction, select + "message_key in (%s)", reader, keys);
+      return IdList.queryInParts(transaction, select + "message_key in (%s)", reader, keys);
     }
     String id = rows.get(0).id;
     if (rows.stream().allMatch(row -> row.id.equals(id))) { // the server reuses this query's plan
       String ofId = prefixOf("message_id") + " = " + prefixOf("?") + " and message_key in (%s)";
-      return IdList.list(transaction, select + ofId, reader, keys, id);
+      return IdList.queryInParts(transaction, select + ofId, reader, keys, id);
     }
-    return transaction.list(
+    return transaction.queryList(
         selectEach(columns),
         reader,
-        transaction.texts(keys, InboxInsert::hex),
-        transaction.texts(rows, Locator::id));
+        transaction.toTextArray(keys, InboxInsert::toHex),
+        transaction.toTextArray(rows, Locator::id));
   }
 
   /**
@@ -72,8 +72,8 @@ public final class InboxTimeIndex {
     String found = selectEach("ctid as place, done_at") + " where done_at <= ?";
     return transaction.update(
         "delete from bowline_inbox where ctid = any (array(select place from (" + found + ") x))",
-        transaction.texts(rows, row -> InboxInsert.hex(row.key)),
-        transaction.texts(rows, Locator::id),
+        transaction.toTextArray(rows, row -> InboxInsert.toHex(row.key)),
+        transaction.toTextArray(rows, Locator::id),
         upToMillis);
   }
 

@@ -11,19 +11,19 @@ import java.util.function.Supplier;
 /**
  * How long statements in a transaction of the caller wait for other transactions.
  *
- * @param setting the name under which users change it
+ * @param settingName the name under which users change it
  */
-public record LockWait(String setting, int seconds) {
+public record LockWait(String settingName, int seconds) {
   /**
    * The default wait for a lock: 20 s, less than the timeout of an inbox and the lock timeout of
    * MySQL.
    */
   public static final Duration DEFAULT = Duration.ofSeconds(20);
 
-  private static final Duration LONGEST = Duration.ofDays(1);
+  private static final Duration MAX_WAIT = Duration.ofDays(1);
 
   /** The state of a statement that was cancelled. */
-  private static final String CANCELLED = "57014";
+  private static final String CANCELLED_STATE = "57014";
 
   /**
    * The wait for a lock has timed out. The transaction is not repeated, since it would wait as long
@@ -33,7 +33,7 @@ public record LockWait(String setting, int seconds) {
     private static final long serialVersionUID = 1;
 
     private Exceeded(String message, SQLException cause) {
-      super(message, CANCELLED, cause);
+      super(message, CANCELLED_STATE, cause);
     }
   }
 
@@ -43,7 +43,7 @@ public record LockWait(String setting, int seconds) {
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
   public static LockWait of(String setting, Duration longest) {
-    if (longest.isNegative() || longest.isZero() || longest.compareTo(LONGEST) > 0) {
+    if (longest.isNegative() || longest.isZero() || longest.compareTo(MAX_WAIT) > 0) {
       throw new IllegalArgumentException(
           setting + " is above 0 and at most a day, but it was " + longest);
     }
@@ -55,13 +55,13 @@ public record LockWait(String setting, int seconds) {
    *
    * @param what the operation and what it locks, for the error
    */
-  public <T> T run(
+  public <T> T runWithLockTimeout(
       Connection connection, Dialect dialect, Supplier<String> what, Transactions.Work<T> work)
       throws SQLException {
     long begun = System.nanoTime();
-    Dialect.Undo undo = dialect.waitForLocks(connection, seconds);
+    Dialect.Undo undo = dialect.setLockTimeout(connection, seconds);
     try (undo) {
-      return work.in(new Transaction(connection, dialect, seconds));
+      return work.runIn(new Transaction(connection, dialect, seconds));
     } catch (SQLException failure) {
       if (!isTimeout(dialect, failure, begun, seconds)) {
         throw failure;
@@ -70,7 +70,7 @@ public record LockWait(String setting, int seconds) {
           ("%s did not end within %d s (%s). Probably another open transaction has done the same"
                   + " and holds the lock: roll back and repeat, and shorten that transaction or"
                   + " raise the limit. The database says: %s")
-              .formatted(what.get(), seconds, setting, failure.getMessage()),
+              .formatted(what.get(), seconds, settingName, failure.getMessage()),
           failure);
     }
   }
@@ -79,9 +79,10 @@ public record LockWait(String setting, int seconds) {
    * Whether work that began at this time failed by the limit of a statement. Drivers report that in
    * too many ways, so the time decides.
    */
-  public static boolean isTimeout(Dialect dialect, SQLException failure, long begun, int seconds) {
+  public static boolean isTimeout(
+      Dialect dialect, SQLException failure, long startNanos, int seconds) {
     long early = TimeUnit.MILLISECONDS.toNanos(50); // the clocks of the database differ a little
-    return System.nanoTime() - begun >= TimeUnit.SECONDS.toNanos(seconds) - early
+    return System.nanoTime() - startNanos >= TimeUnit.SECONDS.toNanos(seconds) - early
         && !dialect.needsNewConnection(failure)
         && !dialect.isRolledBack(failure);
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManagedWork implements ManagedTransactions.Work {
   /** The advice that ends an error message about a faulty transaction manager. */
-  public static final String ADVICE =
+  public static final String FAULTY_MANAGER_ADVICE =
       ". Use JakartaTransactions or SpringTransactions, or test yours with the testkit's"
           + " ManagedTransactionsConformance";
 
@@ -25,15 +25,16 @@ public final class ManagedWork implements ManagedTransactions.Work {
   }
 
   /** Runs work in a transaction of the manager, and returns normally only if the work did. */
-  public static void run(ManagedTransactions by, Duration silence, ManagedTransactions.Work work)
+  public static void runInTransaction(
+      ManagedTransactions manager, Duration networkTimeout, ManagedTransactions.Work work)
       throws Exception {
-    if (by.isConformant()) {
-      by.run(silence, work);
+    if (manager.isConformant()) {
+      manager.run(networkTimeout, work);
       return;
     }
     ManagedWork observed = new ManagedWork(work);
     try {
-      by.run(silence, observed);
+      manager.run(networkTimeout, observed);
     } catch (Exception thrown) {
       if (observed.failure == null || observed.failure instanceof RuntimeException) {
         throw thrown;
@@ -46,13 +47,14 @@ public final class ManagedWork implements ManagedTransactions.Work {
       throw exception;
     }
     if (!observed.completed) {
-      throw new IllegalStateException(name(by) + " returned without running its work" + ADVICE);
+      throw new IllegalStateException(
+          describeManager(manager) + " returned without running its work" + FAULTY_MANAGER_ADVICE);
     }
   }
 
   /** Names the transaction manager at the start of an error message. */
-  public static String name(ManagedTransactions by) {
-    return "The transaction manager " + by.getClass().getName();
+  public static String describeManager(ManagedTransactions manager) {
+    return "The transaction manager " + manager.getClass().getName();
   }
 
   @Override
@@ -63,7 +65,7 @@ public final class ManagedWork implements ManagedTransactions.Work {
         throw new IllegalStateException(
             "The transaction manager passed a connection that commits each statement by itself, so"
                 + " nothing was run on it"
-                + ADVICE);
+                + FAULTY_MANAGER_ADVICE);
       }
       work.in(connection);
       completed = true;

@@ -9,24 +9,24 @@ import java.util.Optional;
 
 /** Recognizes the libraries between a store and its driver that restrict or rewrite its SQL. */
 public final class Middleware {
-  private static final Optional<Class<?>> DRUID =
-      Dialect.driverClass("com.alibaba.druid.pool.DruidPooledConnection");
+  private static final Optional<Class<?>> DRUID_CONNECTION_CLASS =
+      Dialect.findDriverClass("com.alibaba.druid.pool.DruidPooledConnection");
 
   /** The getters that lead from a connection of Druid to the class names of its filters. */
   private static final List<Method> DRUID_FILTER_GETTERS =
-      DRUID.map(Middleware::findDruidFilterGetters).orElse(List.of());
+      DRUID_CONNECTION_CLASS.map(Middleware::findDruidFilterGetters).orElse(List.of());
 
-  private static final Optional<Class<?>> SHARDING_SPHERE =
-      Dialect.driverClass(
+  private static final Optional<Class<?>> SHARDING_SPHERE_CONNECTION_CLASS =
+      Dialect.findDriverClass(
           "org.apache.shardingsphere.driver.jdbc.core.connection.ShardingSphereConnection");
 
-  private static final String AGAINST_SHARDING_SPHERE =
+  private static final String SHARDING_SPHERE_REFUSAL =
       "it is reached through ShardingSphere-JDBC, which cannot run Bowline's statements, and whose"
           + " local transactions are not atomic across databases. Give Bowline, and the"
           + " transactions that append or handle messages, the data source of one physical"
           + " database";
 
-  private static final String AGAINST_WALL =
+  private static final String DRUID_WALL_REFUSAL =
       "Druid's filter wall rejects statements that Bowline needs on PostgreSQL. Remove that filter,"
           + " or set its options multi-statement-allow=true, none-base-statement-allow=true,"
           + " strict-syntax-check=false, function-check=false and"
@@ -39,7 +39,7 @@ public final class Middleware {
    * Whether the class path has ShardingSphere, which takes many seconds for its first connection.
    */
   public static boolean mayConnectSlowly() {
-    return SHARDING_SPHERE.isPresent();
+    return SHARDING_SPHERE_CONNECTION_CLASS.isPresent();
   }
 
   /**
@@ -48,13 +48,13 @@ public final class Middleware {
    * @throws UnsafeDatabase if no store can work through it
    */
   public static void requireSupported(Connection connection) throws SQLException {
-    if (unwrap(connection, SHARDING_SPHERE).isPresent()) {
-      throw UnsafeDatabase.refusal(connection, List.of(AGAINST_SHARDING_SPHERE));
+    if (tryUnwrap(connection, SHARDING_SPHERE_CONNECTION_CLASS).isPresent()) {
+      throw UnsafeDatabase.refusalError(connection, List.of(SHARDING_SPHERE_REFUSAL));
     }
     if (hasDruidWall(connection)
         && Dialects.of(connection.getMetaData()) instanceof PostgresqlDialect
-        && isRejectedByWall(connection, Dialect.READ_COMMITTED + "; select 1")) {
-      throw UnsafeDatabase.refusal(connection, List.of(AGAINST_WALL));
+        && isRejectedByWall(connection, Dialect.SET_READ_COMMITTED + "; select 1")) {
+      throw UnsafeDatabase.refusalError(connection, List.of(DRUID_WALL_REFUSAL));
     }
   }
 
@@ -72,7 +72,7 @@ public final class Middleware {
 
   /** Whether Druid's SQL firewall checks the statements of this connection. */
   static boolean hasDruidWall(Connection connection) {
-    Object step = unwrap(connection, DRUID).orElse(null);
+    Object step = tryUnwrap(connection, DRUID_CONNECTION_CLASS).orElse(null);
     try {
       for (Method getter : DRUID_FILTER_GETTERS) {
         step = step == null ? null : getter.invoke(step);
@@ -94,12 +94,12 @@ public final class Middleware {
     }
   }
 
-  private static Optional<Object> unwrap(Connection connection, Optional<Class<?>> type) {
+  private static Optional<Object> tryUnwrap(Connection connection, Optional<Class<?>> type) {
     if (type.isEmpty()) {
       return Optional.empty();
     }
     try {
-      Connection unguarded = GuardedConnection.behind(connection);
+      Connection unguarded = GuardedConnection.withoutGuard(connection);
       return unguarded.isWrapperFor(type.get())
           ? Optional.ofNullable(unguarded.unwrap(type.get()))
           : Optional.empty();

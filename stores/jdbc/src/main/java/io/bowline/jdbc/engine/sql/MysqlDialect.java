@@ -20,21 +20,21 @@ import java.util.stream.Stream;
 
 /** MariaDB and MySQL. Their drivers report most failures by codes, under one general state. */
 final class MysqlDialect extends Dialect {
-  private static final Optional<Class<?>> MYSQL_STATEMENT =
-      driverClass("com.mysql.cj.jdbc.JdbcStatement");
+  private static final Optional<Class<?>> MYSQL_STATEMENT_CLASS =
+      findDriverClass("com.mysql.cj.jdbc.JdbcStatement");
 
   /**
    * How long the server waits for the next statement, and for a client to read a result. Values
    * that are still saved are kept: at its timeout, a Jakarta manager takes the connection away
    * before they are restored.
    */
-  private static final String SET_LIMITS =
+  private static final String SET_IDLE_TIMEOUTS =
       "set @bowline_wait = cast(coalesce(@bowline_wait, @@session.wait_timeout) as unsigned),"
           + " @bowline_write = cast(coalesce(@bowline_write, @@session.net_write_timeout) as"
           + " unsigned),"
           + " session wait_timeout = %1$s, session net_write_timeout = %1$s";
 
-  private static final String RESTORE_LIMITS =
+  private static final String RESTORE_IDLE_TIMEOUTS =
       "set session wait_timeout = @bowline_wait, session net_write_timeout = @bowline_write,"
           + " @bowline_wait = null, @bowline_write = null";
 
@@ -42,21 +42,21 @@ final class MysqlDialect extends Dialect {
    * Turns off the settings that guard against careless manual statements. They would cut results
    * short, and refuse statements by their plans, which change with the size of a table.
    */
-  private static final String LIFT_GUARDS =
+  private static final String DISABLE_SAFE_MODE =
       ", @bowline_safe = @@session.sql_safe_updates, @bowline_rows = @@session.sql_select_limit,"
           + " session sql_safe_updates = 0, session sql_select_limit = 18446744073709551615";
 
-  private static final String RESTORE_GUARDS =
+  private static final String RESTORE_SAFE_MODE =
       ", session sql_safe_updates = @bowline_safe, session sql_select_limit = @bowline_rows,"
           + " @bowline_safe = null, @bowline_rows = null";
 
   private static final String TABLE_OPTIONS = ") character set utf8mb4;";
 
-  private static final String OTHER_ENGINES =
+  private static final String SELECT_NON_INNODB_TABLES =
       "select table_name, engine from information_schema.tables where table_schema = database()"
           + " and table_name like 'bowline%' and engine <> 'InnoDB' order by table_name limit 100";
 
-  private static final String SETTINGS =
+  private static final String SELECT_SETTINGS =
       "select @@session.sql_mode, @@session.sql_select_limit,"
           + " @@global.innodb_flush_log_at_trx_commit limit 1";
 
@@ -64,14 +64,14 @@ final class MysqlDialect extends Dialect {
    * Reads the settings of the binary log by {@code show}, which unlike {@code select} does not fail
    * once MySQL has removed a variable.
    */
-  private static final String BINARY_LOG =
+  private static final String SHOW_BINARY_LOG_SETTINGS =
       "show session variables where variable_name in ('log_bin', 'sql_log_bin', 'binlog_format')";
 
   /** Tables with columns that may hold an empty text. */
-  private static final String WITH_EMPTY_TEXTS =
+  private static final String TABLES_WITH_EMPTY_TEXTS =
       "bowline_(outbox.*|version|key_sequence|retry_key|lock|worker_lease)";
 
-  private static final int DELETED_AT_ONCE = 256;
+  private static final int MAX_KEYS_PER_DELETE = 256;
 
   private static final int DUPLICATE_ENTRY = 1062;
   private static final int NO_SUCH_SAVEPOINT = 1305;
@@ -82,31 +82,33 @@ final class MysqlDialect extends Dialect {
    * locks, deadlock, deadlock of an XA branch, deadlock of named locks, conflict in group
    * replication, lock refused by NOWAIT.
    */
-  private static final Set<Integer> LOST = Set.of(1020, 1205, 1206, 1213, 1614, 3058, 3101, 3572);
+  private static final Set<Integer> CONFLICT_CODES =
+      Set.of(1020, 1205, 1206, 1213, 1614, 3058, 3101, 3572);
 
   /** The error codes for a server shutdown and a killed connection. */
-  private static final Set<Integer> BROKEN = Set.of(1053, 1927);
+  private static final Set<Integer> BROKEN_CONNECTION_CODES = Set.of(1053, 1927);
 
   /**
    * The error codes for an option that forbids writes, a read-only transaction, and read-only mode.
    */
-  private static final Set<Integer> READ_ONLY = Set.of(1290, READ_ONLY_TRANSACTION, 1836);
+  private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, READ_ONLY_TRANSACTION, 1836);
 
   /**
    * The error codes of a server that cannot write: error writing a file (twice), disk full, out of
    * memory (twice), too many connections, table full.
    */
-  private static final Set<Integer> UNABLE = Set.of(3, 1026, 1021, 1037, 1041, 1040, 1114);
+  private static final Set<Integer> UNABLE_TO_WRITE_CODES =
+      Set.of(3, 1026, 1021, 1037, 1041, 1040, 1114);
 
-  /** Statements that commit implicitly, in addition to those of {@link #DEFINES}. */
-  private static final Set<String> COMMITS =
+  /** Statements that commit implicitly, in addition to those of {@link #DDL_KEYWORDS}. */
+  private static final Set<String> IMPLICIT_COMMIT_KEYWORDS =
       Set.of("lock", "unlock", "analyze", "optimize", "repair", "flush", "install", "uninstall");
 
   /**
    * Asks whether snapshot isolation is on, as it is by default since MariaDB 11.6.2. MySQL and
    * older servers return no row.
    */
-  private static final String SNAPSHOT_ISOLATION =
+  private static final String SHOW_SNAPSHOT_ISOLATION =
       "show session variables like 'innodb_snapshot_isolation'";
 
   private static final Dialect WITH_SNAPSHOT_ISOLATION = new MysqlDialect(true);
@@ -122,14 +124,14 @@ final class MysqlDialect extends Dialect {
     boolean on =
         connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")
             && new Transaction(connection, this)
-                .list(SNAPSHOT_ISOLATION, row -> row.getString(2))
+                .queryList(SHOW_SNAPSHOT_ISOLATION, row -> row.getString(2))
                 .contains("ON");
     return on ? WITH_SNAPSHOT_ISOLATION : this;
   }
 
   /** Forces the primary key, since the optimizer prefers to scan a small table. */
   @Override
-  public String byPrimaryKey(String table) {
+  public String withPrimaryKeyHint(String table) {
     return table + " force index (primary)";
   }
 
@@ -138,7 +140,7 @@ final class MysqlDialect extends Dialect {
    * such a prefix too, and the server obeys only the last prefix.
    */
   @Override
-  String onLatestRows(String sql, int seconds) {
+  String withoutSnapshotCheck(String sql, int seconds) {
     return snapshotIsolation
         ? "set statement innodb_snapshot_isolation=off, max_statement_time="
             + seconds
@@ -153,19 +155,19 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  Set<String> products() {
+  Set<String> productNames() {
     return Set.of("mariadb", "mysql");
   }
 
   /** The server hides tables on which the account has no right. */
   @Override
-  public String tableIsReadable() {
+  public String tableIsReadableQuery() {
     return "select count(*) > 0 from information_schema.tables where table_schema = database()"
         + " and table_name = ?";
   }
 
   @Override
-  public String exact(String text) {
+  public String exactTextExpression(String text) {
     return "cast(" + text + " as binary)";
   }
 
@@ -174,53 +176,54 @@ final class MysqlDialect extends Dialect {
    * bytes, the text reaches the columns unchanged, which are in utf8mb4.
    */
   @Override
-  public Object parameter(Object value) {
+  public Object toDriverValue(Object value) {
     return value instanceof String text && text.codePointCount(0, text.length()) < text.length()
         ? text.getBytes(StandardCharsets.UTF_8)
         : value;
   }
 
   @Override
-  public String tableBytes() {
+  public String tableBytesQuery() {
     return "select data_length + index_length from information_schema.tables"
         + " where table_schema = database() and table_name = ?";
   }
 
   @Override
-  String usableIndexes() {
+  String usableIndexQuery() {
     return "select count(*) from information_schema.statistics where table_schema = database()"
         + " and table_name = ? and index_name = ?";
   }
 
   /** The server's default engine may be one without transactions. */
   @Override
-  public String completed(String script) {
+  public String completeScript(String script) {
     return script.replace(TABLE_OPTIONS, ") engine=InnoDB character set utf8mb4;");
   }
 
   @Override
-  List<Hazard> hazards(Connection connection) throws SQLException {
+  List<Hazard> findHazards(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);
-    List<Hazard> found = session.list(OTHER_ENGINES, MysqlDialect::ofEngine);
-    session.first(SETTINGS, MysqlDialect::ofSettings).ifPresent(found::addAll);
+    List<Hazard> found =
+        session.queryList(SELECT_NON_INNODB_TABLES, MysqlDialect::readEngineHazard);
+    session.queryFirst(SELECT_SETTINGS, MysqlDialect::readSettingHazards).ifPresent(found::addAll);
     return found;
   }
 
-  private static Hazard ofEngine(ResultSet row) throws SQLException {
+  private static Hazard readEngineHazard(ResultSet row) throws SQLException {
     String text =
         "table %1$s has the engine %2$s, but Bowline needs the transactions and row locks of"
             + " InnoDB. Run: alter table %1$s engine=InnoDB";
     return Hazard.ofTable(row.getString(1), text.formatted(row.getString(1), row.getString(2)));
   }
 
-  private static List<Hazard> ofSettings(ResultSet row) throws SQLException {
+  private static List<Hazard> readSettingHazards(ResultSet row) throws SQLException {
     List<Hazard> found = new ArrayList<>();
     List<String> modes = List.of(String.valueOf(row.getString(1)).split(",", -1));
     if (modes.contains("EMPTY_STRING_IS_NULL")) {
       String text =
           "sql_mode has EMPTY_STRING_IS_NULL, so empty names cannot be stored. Remove that mode for"
               + " Bowline's connections";
-      found.add(new Hazard(text, Severity.FATAL, table -> table.matches(WITH_EMPTY_TEXTS)));
+      found.add(new Hazard(text, Severity.FATAL, table -> table.matches(TABLES_WITH_EMPTY_TEXTS)));
     }
     if (modes.contains("ORACLE")) {
       String text =
@@ -230,12 +233,14 @@ final class MysqlDialect extends Dialect {
     }
     double limit = row.getDouble(2); // the default limit does not fit a long
     // The limit stays in force in the application's transactions.
-    if (limit < IdList.READ_AT_ONCE) {
+    if (limit < IdList.MAX_IDS_PER_QUERY) {
       String text =
           "sql_select_limit is %d, which would hide rows from Bowline. Raise it to at least %d";
       found.add(
           new Hazard(
-              text.formatted((long) limit, IdList.READ_AT_ONCE), Severity.FATAL, table -> true));
+              text.formatted((long) limit, IdList.MAX_IDS_PER_QUERY),
+              Severity.FATAL,
+              table -> true));
     }
     if (row.getInt(3) == 0 || row.getInt(3) == 2) {
       String text =
@@ -245,15 +250,16 @@ final class MysqlDialect extends Dialect {
           new Hazard(
               text.formatted(row.getInt(3)),
               row.getInt(3) == 0 ? Severity.RISK : Severity.WARNING,
-              Hazard.NEED_EVERY_COMMIT::contains));
+              Hazard.TABLES_NEEDING_DURABLE_COMMITS::contains));
     }
     return found;
   }
 
   @Override
-  Optional<String> againstReadCommitted(Connection connection) throws SQLException {
+  Optional<String> findReadCommittedObstacle(Connection connection) throws SQLException {
     List<String> values =
-        new Transaction(connection, this).list(BINARY_LOG, row -> row.getString(2));
+        new Transaction(connection, this)
+            .queryList(SHOW_BINARY_LOG_SETTINGS, row -> row.getString(2));
     return values.contains("STATEMENT") && !values.contains("OFF")
         ? Optional.of(
             "binlog_format is STATEMENT, which forbids writes at READ COMMITTED. Set it to ROW or"
@@ -262,7 +268,7 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  public String millis() {
+  public String nowMillisSql() {
     return "timestampdiff(microsecond, '1970-01-01', utc_timestamp(3)) div 1000";
   }
 
@@ -271,18 +277,18 @@ final class MysqlDialect extends Dialect {
    * rows are in the server's.
    */
   @Override
-  public String now() {
+  public String nowTimestampSql() {
     return inServerZone("utc_timestamp(6)");
   }
 
   @Override
-  public String toMillis(String timestamp) {
+  public String toMillisSql(String timestamp) {
     String utc = "convert_tz(" + timestamp + ", @@global.time_zone, '+00:00')";
     return "timestampdiff(microsecond, '1970-01-01', " + utc + ") div 1000";
   }
 
   @Override
-  public String toTimestamp(String millis) {
+  public String toTimestampSql(String millis) {
     return inServerZone(
         "timestampadd(microsecond, " + millis + " * 1000, timestamp '1970-01-01 00:00:00')");
   }
@@ -307,8 +313,9 @@ final class MysqlDialect extends Dialect {
       Object... values)
       throws SQLException {
     int deleted = 0;
-    for (List<?> some : IdList.parts(keys, DELETED_AT_ONCE)) {
-      String type = some.get(0) instanceof byte[] ? "binary(" + RowKey.LENGTH + ")" : "signed";
+    for (List<?> some : IdList.partition(keys, MAX_KEYS_PER_DELETE)) {
+      String type =
+          some.get(0) instanceof byte[] ? "binary(" + RowKey.LENGTH_BYTES + ")" : "signed";
       String wanted =
           "select cast(? as "
               + type
@@ -324,19 +331,25 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  boolean skipsLocked(DatabaseMetaData server) throws SQLException {
-    return version(server) >= (server.getDatabaseProductVersion().contains("MariaDB") ? 1006 : 800);
+  boolean supportsSkipLocked(DatabaseMetaData server) throws SQLException {
+    return versionNumber(server)
+        >= (server.getDatabaseProductVersion().contains("MariaDB") ? 1006 : 800);
   }
 
   @Override
-  public String upsert(String table, List<String> keys, List<String> others) {
+  public String upsertSql(String table, List<String> keys, List<String> others) {
     return "insert into %s (%s) values (%s) on duplicate key update %s"
-        .formatted(table, names(keys, others), values(keys, others), set(others, "values(%s)"));
+        .formatted(
+            table,
+            joinColumnNames(keys, others),
+            upsertValueList(keys, others),
+            assignmentList(others, "values(%s)"));
   }
 
   @Override
-  public String count(int rows) {
-    String values = String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + now() + ")"));
+  public String incrementCountersSql(int rows) {
+    String values =
+        String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + nowTimestampSql() + ")"));
     return "insert into bowline_key_sequence (sequence_key, source, topic, key_name, last_number,"
         + " drawn_at) values "
         + values
@@ -352,37 +365,41 @@ final class MysqlDialect extends Dialect {
   public Optional<Set<String>> insertAbsent(Transaction transaction, InboxInsert insert)
       throws SQLException {
     if (!returnsInsertedRows(transaction.metaData())) {
-      return Optional.of(insertAndCount(transaction, insert));
+      return Optional.of(insertAndFindNewKeys(transaction, insert));
     }
     String sql =
-        "insert ignore" + InboxInsert.INTO + insert.values(millis()) + " returning message_key";
+        "insert ignore"
+            + InboxInsert.INTO_CLAUSE
+            + insert.valuesClause(nowMillisSql())
+            + " returning message_key";
     return Optional.of(
-        Set.copyOf(transaction.list(sql, MysqlDialect::hexKey, insert.parameters())));
+        Set.copyOf(transaction.queryList(sql, MysqlDialect::readHexKey, insert.parameters())));
   }
 
   /** Whether an insert can return its rows, as MariaDB can since 10.5 with its own driver. */
   private static boolean returnsInsertedRows(DatabaseMetaData server) throws SQLException {
-    return server.getDatabaseProductName().equalsIgnoreCase("mariadb") && version(server) >= 1005;
+    return server.getDatabaseProductName().equalsIgnoreCase("mariadb")
+        && versionNumber(server) >= 1005;
   }
 
   /**
    * If only some rows are new, they are recognized by the time of the statement, which {@code
    * last_insert_id} keeps.
    */
-  private Set<String> insertAndCount(Transaction transaction, InboxInsert insert)
+  private Set<String> insertAndFindNewKeys(Transaction transaction, InboxInsert insert)
       throws SQLException {
-    String values = insert.values("last_insert_id(" + millis() + ")");
+    String values = insert.valuesClause("last_insert_id(" + nowMillisSql() + ")");
     int count =
-        transaction.update("insert ignore" + InboxInsert.INTO + values, insert.parameters());
+        transaction.update("insert ignore" + InboxInsert.INTO_CLAUSE + values, insert.parameters());
     if (count == 0 || count == insert.rows().size()) {
       return count == 0 ? Set.of() : insert.hexKeys();
     }
     List<String> ofThatTime =
-        IdList.list(
+        IdList.queryInParts(
             transaction,
             "select message_key from bowline_inbox where done_at = last_insert_id()"
                 + " and message_key in (%s)",
-            MysqlDialect::hexKey,
+            MysqlDialect::readHexKey,
             insert.rows().stream().map(InboxInsert.Row::key).toList());
     if (ofThatTime.size() != count) {
       throw new SQLTransactionRollbackException(
@@ -391,16 +408,16 @@ final class MysqlDialect extends Dialect {
     return Set.copyOf(ofThatTime);
   }
 
-  private static String hexKey(ResultSet row) throws SQLException {
-    return InboxInsert.hex(row.getBytes(1));
+  private static String readHexKey(ResultSet row) throws SQLException {
+    return InboxInsert.toHex(row.getBytes(1));
   }
 
   /** The columns are set in this order: {@code touched_at} is compared with the old token. */
   @Override
-  public Optional<String> raiseFence() {
+  public Optional<String> raiseFenceSql() {
     return Optional.of(
         "insert into bowline_fence (fence_key, name, token, touched_at) values (?, ?, ?, "
-            + now()
+            + nowTimestampSql()
             + ") on duplicate key update"
             + " touched_at = case when token <= values(token) then values(touched_at)"
             + " else touched_at end, token = greatest(token, values(token))");
@@ -408,13 +425,13 @@ final class MysqlDialect extends Dialect {
 
   /** MariaDB's driver leaves the time limit to the server. */
   @Override
-  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement)
+  Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement)
       throws SQLException {
-    return isOfMysql(statement) ? Optional.of(statement::cancel) : Optional.empty();
+    return isFromMysqlDriver(statement) ? Optional.of(statement::cancel) : Optional.empty();
   }
 
-  private static boolean isOfMysql(Statement statement) throws SQLException {
-    return MYSQL_STATEMENT.isPresent() && statement.isWrapperFor(MYSQL_STATEMENT.get());
+  private static boolean isFromMysqlDriver(Statement statement) throws SQLException {
+    return MYSQL_STATEMENT_CLASS.isPresent() && statement.isWrapperFor(MYSQL_STATEMENT_CLASS.get());
   }
 
   /**
@@ -426,11 +443,11 @@ final class MysqlDialect extends Dialect {
     try (Statement statement = connection.createStatement()) {
       statement.execute(
           Middleware.hasDruidWall(connection)
-              ? setForNextTransaction(connection, "read_only = 0")
+              ? nextTransactionSettingSql(connection, "read_only = 0")
               : "set transaction read write");
       return false;
     } catch (SQLException failure) {
-      if (TRANSACTION_OPEN.equals(failure.getSQLState())) {
+      if (TRANSACTION_OPEN_STATE.equals(failure.getSQLState())) {
         return true;
       }
       throw failure;
@@ -442,13 +459,16 @@ final class MysqlDialect extends Dialect {
    * started, which would leave the isolation level to the next transaction of the application.
    */
   @Override
-  TransactionSettings begin(Connection connection, int usual, TimeLimits limits)
+  TransactionSettings beginReadCommitted(Connection connection, int usual, TimeLimits limits)
       throws SQLException {
-    String set = idleLimit(limits.idle()) + (limits.shared() ? "" : LIFT_GUARDS);
-    String restore = RESTORE_LIMITS + (limits.shared() ? "" : RESTORE_GUARDS);
+    String set =
+        idleTimeoutSql(limits.idleTimeout())
+            + (limits.sharedWithApplication() ? "" : DISABLE_SAFE_MODE);
+    String restore =
+        RESTORE_IDLE_TIMEOUTS + (limits.sharedWithApplication() ? "" : RESTORE_SAFE_MODE);
     String setLevel = isolationStatement(connection, "READ COMMITTED");
     try (Statement statement = connection.createStatement()) {
-      if (isOfMysql(statement)) {
+      if (isFromMysqlDriver(statement)) {
         statement.execute(setLevel);
         statement.execute(set);
       } else {
@@ -458,13 +478,13 @@ final class MysqlDialect extends Dialect {
         statement.executeBatch();
       }
     }
-    return TransactionSettings.ofSession(() -> execute(connection, restore));
+    return TransactionSettings.sessionScoped(() -> execute(connection, restore));
   }
 
   @Override
   public String isolationStatement(Connection connection, String level) throws SQLException {
     return Middleware.hasDruidWall(connection)
-        ? setForNextTransaction(connection, "isolation = '" + level.replace(' ', '-') + "'")
+        ? nextTransactionSettingSql(connection, "isolation = '" + level.replace(' ', '-') + "'")
         : super.isolationStatement(connection, level);
   }
 
@@ -472,11 +492,12 @@ final class MysqlDialect extends Dialect {
    * The form of {@code set transaction} that Druid's wall allows. It is used only there, since a
    * proxy could take it for a setting of the session.
    */
-  private static String setForNextTransaction(Connection connection, String assignment)
+  private static String nextTransactionSettingSql(Connection connection, String assignment)
       throws SQLException {
     DatabaseMetaData server = connection.getMetaData();
     boolean renamed =
-        version(server) >= (server.getDatabaseProductVersion().contains("MariaDB") ? 1101 : 800);
+        versionNumber(server)
+            >= (server.getDatabaseProductVersion().contains("MariaDB") ? 1101 : 800);
     return (renamed ? "set @@transaction_" : "set @@tx_") + assignment;
   }
 
@@ -485,13 +506,13 @@ final class MysqlDialect extends Dialect {
    * transaction.
    */
   @Override
-  TransactionSettings limitIdle(Connection connection, Duration idle) throws SQLException {
-    execute(connection, idleLimit(idle));
-    return TransactionSettings.ofSession(() -> execute(connection, RESTORE_LIMITS));
+  TransactionSettings setIdleTimeout(Connection connection, Duration idle) throws SQLException {
+    execute(connection, idleTimeoutSql(idle));
+    return TransactionSettings.sessionScoped(() -> execute(connection, RESTORE_IDLE_TIMEOUTS));
   }
 
-  private static String idleLimit(Duration idle) {
-    return SET_LIMITS.formatted(idle.plusMillis(999).toSeconds());
+  private static String idleTimeoutSql(Duration idle) {
+    return SET_IDLE_TIMEOUTS.formatted(idle.plusMillis(999).toSeconds());
   }
 
   /**
@@ -499,9 +520,10 @@ final class MysqlDialect extends Dialect {
    * Druid's wall allows savepoints only through the driver.
    */
   @Override
-  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
+  TransactionCheck.Evidence markTransaction(Connection connection, String name)
+      throws SQLException {
     Savepoint ofDriver =
-        Middleware.hasDruidWall(connection) && sendsRelease(connection.getMetaData())
+        Middleware.hasDruidWall(connection) && driverSendsSavepointRelease(connection.getMetaData())
             ? connection.setSavepoint(name)
             : null;
     if (ofDriver == null) {
@@ -524,7 +546,7 @@ final class MysqlDialect extends Dialect {
     };
   }
 
-  private static boolean sendsRelease(DatabaseMetaData driver) throws SQLException {
+  private static boolean driverSendsSavepointRelease(DatabaseMetaData driver) throws SQLException {
     return driver.getDriverName().startsWith("MariaDB")
         || (driver.getDriverName().startsWith("MySQL") && driver.getDriverMajorVersion() >= 9);
   }
@@ -546,12 +568,13 @@ final class MysqlDialect extends Dialect {
 
   @Override
   boolean commitsImplicitly(String first, String second) {
-    return COMMITS.contains(first) || (DEFINES.contains(first) && !second.equals("temporary"));
+    return IMPLICIT_COMMIT_KEYWORDS.contains(first)
+        || (DDL_KEYWORDS.contains(first) && !second.equals("temporary"));
   }
 
   @Override
-  public boolean lost(SQLException failure) {
-    return super.lost(failure) || LOST.contains(failure.getErrorCode());
+  public boolean isConflict(SQLException failure) {
+    return super.isConflict(failure) || CONFLICT_CODES.contains(failure.getErrorCode());
   }
 
   @Override
@@ -560,22 +583,22 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  boolean isBroken(SQLException failure) {
-    return BROKEN.contains(failure.getErrorCode());
+  boolean isConnectionBroken(SQLException failure) {
+    return BROKEN_CONNECTION_CODES.contains(failure.getErrorCode());
   }
 
   @Override
-  boolean isUnable(SQLException failure) {
-    return isReadOnly(failure) || UNABLE.contains(failure.getErrorCode());
+  boolean isUnableToWrite(SQLException failure) {
+    return isReadOnly(failure) || UNABLE_TO_WRITE_CODES.contains(failure.getErrorCode());
   }
 
   @Override
   boolean isReadOnly(SQLException failure) {
-    return READ_ONLY.contains(failure.getErrorCode()) || isWriteRefusedByDriver(failure);
+    return READ_ONLY_CODES.contains(failure.getErrorCode()) || isWriteRefusedByDriver(failure);
   }
 
   @Override
-  String remedy(SQLException failure) {
+  String adviceFor(SQLException failure) {
     return failure.getErrorCode() == READ_ONLY_TRANSACTION || isWriteRefusedByDriver(failure)
         ? ". Unless the server is a replica, turn transaction_read_only (on MariaDB 10"
             + " tx_read_only) off for this account"
@@ -587,7 +610,7 @@ final class MysqlDialect extends Dialect {
    * state of any illegal argument, so only the text identifies it.
    */
   private static boolean isWriteRefusedByDriver(SQLException failure) {
-    return state(failure).equals("S1009")
+    return sqlStateOf(failure).equals("S1009")
         && String.valueOf(failure.getMessage()).startsWith("Connection is read-only");
   }
 }

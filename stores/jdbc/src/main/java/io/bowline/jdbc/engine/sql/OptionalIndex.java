@@ -16,53 +16,53 @@ public final class OptionalIndex {
 
   private final String name;
   private final String table;
-  private final String cost;
+  private final String costIfMissing;
 
   /** The addresses of the databases for which the index was considered. */
-  private final Set<String> considered = ConcurrentHashMap.newKeySet();
+  private final Set<String> checkedAddresses = ConcurrentHashMap.newKeySet();
 
   /**
    * Describes an index. Keep the object in a constant, so that the index is suggested once in a
    * process.
    *
    * @param name such as {@code bowline_outbox_key}, whose script is {@code index-outbox-key-….sql}
-   * @param cost what happens without it: {@code "unparking a key reads all parked rows"}
+   * @param costIfMissing what happens without it: {@code "unparking a key reads all parked rows"}
    */
-  public OptionalIndex(String name, String table, String cost) {
+  public OptionalIndex(String name, String table, String costIfMissing) {
     this.name = name;
     this.table = table;
-    this.cost = cost;
+    this.costIfMissing = costIfMissing;
   }
 
   /** The name of the script resource that creates the index. */
-  public String script(Dialect dialect) {
-    return Script.file(name.replaceFirst("^bowline", "index").replace('_', '-'), dialect);
+  public String scriptName(Dialect dialect) {
+    return Script.resourceName(name.replaceFirst("^bowline", "index").replace('_', '-'), dialect);
   }
 
   /** Whether the index exists and queries can use it. Each call asks the database. */
   public boolean exists(Transaction transaction) throws SQLException {
-    return transaction.number(transaction.dialect().usableIndexes(), table, name) > 0;
+    return transaction.queryLong(transaction.dialect().usableIndexQuery(), table, name) > 0;
   }
 
   /**
    * Logs the script if the index is missing; only the first call for a database does anything. Call
    * it when the cost has shown, so that a service with small tables is not bothered.
    */
-  public void suggest(Transaction transaction) throws SQLException {
-    String address = transaction.address();
-    if (considered.contains(address)) {
+  public void warnOnceIfMissing(Transaction transaction) throws SQLException {
+    String address = transaction.redactedAddress();
+    if (checkedAddresses.contains(address)) {
       return;
     }
     boolean missing = !exists(transaction);
-    if (considered.add(address) && missing) {
+    if (checkedAddresses.add(address) && missing) {
       log.warn(
           "Table {} at {} lacks the optional index {}, so {}. To add it, run {} from the jar of"
               + " bowline-store-jdbc. Logged once",
           table,
           address,
           name,
-          cost,
-          script(transaction.dialect()));
+          costIfMissing,
+          scriptName(transaction.dialect()));
     }
   }
 }

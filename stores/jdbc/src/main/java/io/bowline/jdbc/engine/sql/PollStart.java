@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PollStart {
   /** A start that precedes every due time, so that the whole index is read. */
-  private static final long BEGINNING = Long.MIN_VALUE;
+  private static final long START_OF_INDEX = Long.MIN_VALUE;
 
   /** How far in the past a new due time may be: 10 s. */
-  private static final long MARGIN_MILLIS = 10_000;
+  private static final long MAX_BACKDATING_MILLIS = 10_000;
 
-  private static final long RENEWED_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long RENEWAL_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** A table with fewer rows is vacuumed before its deleted ones fill more than a few pages. */
-  private static final int LARGE_ROWS = 5_000;
+  private static final int MIN_ROWS_OF_LARGE_TABLE = 5_000;
 
   private final Table table;
 
@@ -32,30 +32,33 @@ public final class PollStart {
    * Whether the account may read the catalog. If not, the size of the table is unknown, and the
    * table is polled like a small one.
    */
-  private volatile boolean mayReadCatalog;
+  private volatile boolean canReadCatalog;
 
-  private volatile State state = new State(BEGINNING, System.nanoTime(), null, null);
+  private volatile State state = new State(START_OF_INDEX, System.nanoTime(), null, null);
 
   /**
    * The transactions of the server at one time.
    *
-   * @param oldest the id of the oldest one that is open and has written
-   * @param next the id that the next one to write will get
+   * @param oldestOpenTransactionId the id of the oldest one that is open and has written
+   * @param nextTransactionId the id that the next one to write will get
    */
-  private record Horizon(long time, long oldest, long next) {
+  private record Horizon(long timeMillis, long oldestOpenTransactionId, long nextTransactionId) {
     boolean hasEndedBy(Horizon later) {
-      return next <= later.oldest;
+      return nextTransactionId <= later.oldestOpenTransactionId;
     }
   }
 
   /**
    * Where polls begin, and when that is computed again.
    *
-   * @param ended the latest horizon whose transactions have all ended
-   * @param awaited the horizon that will take its place
+   * @param endedHorizon the latest horizon whose transactions have all ended
+   * @param awaitedHorizon the horizon that will take its place
    */
   private record State(
-      long start, long renewAt, @Nullable Horizon ended, @Nullable Horizon awaited) {}
+      long startMillis,
+      long renewAtNanos,
+      @Nullable Horizon endedHorizon,
+      @Nullable Horizon awaitedHorizon) {}
 
   public PollStart(Table table) {
     this.table = table;
@@ -66,39 +69,41 @@ public final class PollStart {
    *
    * @param first reads the first due time from the beginning of the index
    */
-  public long in(Transaction transaction, Transactions.Work<Optional<Long>> first)
+  public long findStartMillis(Transaction transaction, Transactions.Work<Optional<Long>> first)
       throws SQLException {
     State known = state;
-    Optional<String> query = transaction.dialect().horizon();
-    if (query.isPresent() && System.nanoTime() - known.renewAt >= 0) {
-      known = renewed(known, transaction, query.get(), first);
+    Optional<String> query = transaction.dialect().transactionHorizonQuery();
+    if (query.isPresent() && System.nanoTime() - known.renewAtNanos >= 0) {
+      known = readNextState(known, transaction, query.get(), first);
       state = known;
     }
-    return known.start;
+    return known.startMillis;
   }
 
-  private State renewed(
+  private State readNextState(
       State known, Transaction transaction, String query, Transactions.Work<Optional<Long>> first)
       throws SQLException {
-    long renewAt = System.nanoTime() + RENEWED_NANOS;
-    mayReadCatalog = mayReadCatalog || transaction.dialect().mayReadCatalog(transaction);
-    if (!mayReadCatalog) {
-      return new State(BEGINNING, renewAt, null, null);
+    long renewAt = System.nanoTime() + RENEWAL_INTERVAL_NANOS;
+    canReadCatalog = canReadCatalog || transaction.dialect().canReadCatalog(transaction);
+    if (!canReadCatalog) {
+      return new State(START_OF_INDEX, renewAt, null, null);
     }
     Horizon now =
         transaction
-            .first(
+            .queryFirst(
                 query,
                 row -> new Horizon(row.getLong(1), row.getLong(2), row.getLong(3)),
                 table.name(),
-                LARGE_ROWS)
+                MIN_ROWS_OF_LARGE_TABLE)
             .orElse(null);
     if (now == null) {
-      return new State(BEGINNING, renewAt, null, null);
+      return new State(START_OF_INDEX, renewAt, null, null);
     }
-    Horizon ended = known.ended;
-    Horizon awaited = known.awaited;
-    if (awaited == null || awaited.next > now.next) { // ids go back when a server is restored
+    Horizon ended = known.endedHorizon;
+    Horizon awaited = known.awaitedHorizon;
+    if (awaited == null
+        || awaited.nextTransactionId
+            > now.nextTransactionId) { // ids go back when a server is restored
       awaited = now;
     }
     if (awaited.hasEndedBy(now)) {
@@ -106,10 +111,10 @@ public final class PollStart {
       awaited = now;
     }
     if (ended == null) {
-      return new State(BEGINNING, known.renewAt, null, awaited);
+      return new State(START_OF_INDEX, known.renewAtNanos, null, awaited);
     }
-    long committed = Math.min(ended.time, now.time) - MARGIN_MILLIS;
-    long start = Math.min(committed, first.in(transaction).orElse(committed));
+    long committed = Math.min(ended.timeMillis, now.timeMillis) - MAX_BACKDATING_MILLIS;
+    long start = Math.min(committed, first.runIn(transaction).orElse(committed));
     return new State(start, renewAt, ended, awaited);
   }
 }

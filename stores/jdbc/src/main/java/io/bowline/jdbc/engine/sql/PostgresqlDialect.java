@@ -23,7 +23,7 @@ final class PostgresqlDialect extends Dialect {
    * Asks whether this session's transaction holds locks, apart from those of this query. A pool
    * that tests a connection before it hands it out opens a transaction that holds none.
    */
-  private static final String HOLDS =
+  private static final String SELECT_HOLDS_LOCKS =
       "select exists (select 1 from pg_catalog.pg_locks where pid = pg_backend_pid()"
           + " and locktype <> 'virtualxid'"
           + " and relation is distinct from cast('pg_catalog.pg_locks' as regclass))";
@@ -35,7 +35,7 @@ final class PostgresqlDialect extends Dialect {
       "select case when current_setting('synchronous_commit') = 'off'"
           + " then set_config('synchronous_commit', 'on', true) end";
 
-  private static final String UNLOGGED =
+  private static final String SELECT_UNLOGGED_TABLES =
       "select relname from pg_catalog.pg_class where relname like 'bowline%' and relkind = 'r'"
           + " and relpersistence = 'u' and pg_catalog.pg_table_is_visible(oid) order by relname";
 
@@ -43,75 +43,80 @@ final class PostgresqlDialect extends Dialect {
    * The table of scheduled messages, if it is large and has no vacuum settings of its own. It is
    * read from the start of an index, where the entries of deleted rows gather.
    */
-  private static final String SELDOM_VACUUMED =
+  private static final String SELECT_SELDOM_VACUUMED_TABLES =
       "select relname from pg_catalog.pg_class where relname = 'bowline_outbox_scheduled'"
           + " and reltuples >= 100000 and pg_catalog.pg_table_is_visible(oid)"
           + " and concat(reloptions) not like '%autovacuum_vacuum_scale_factor%'";
 
-  private static final String SETTINGS =
+  private static final String SELECT_SETTINGS =
       "select current_setting('synchronous_commit'), current_setting('server_encoding')";
 
-  private static final String IDLE_LIMIT = "set local idle_in_transaction_session_timeout = ";
+  private static final String SET_IDLE_TIMEOUT = "set local idle_in_transaction_session_timeout = ";
 
   /**
    * The SQL states for a prepared statement that exists already, or does not exist. Both show that
    * the connection has got another session.
    */
-  private static final Set<String> OTHER_SESSION = Set.of("42P05", "26000");
+  private static final Set<String> SWITCHED_SESSION_STATES = Set.of("42P05", "26000");
 
   /**
    * The SQL states for a transaction that was idle for too long, and for a server that is shutting
    * down, has crashed or is starting.
    */
-  private static final Set<String> BROKEN = Set.of("25P03", "57P01", "57P02", "57P03");
+  private static final Set<String> BROKEN_CONNECTION_STATES =
+      Set.of("25P03", "57P01", "57P02", "57P03");
 
   /**
    * The SQL states for a duplicate key in the catalog, a duplicate table or index, and a duplicate
    * type.
    */
-  private static final Set<String> NAME_TAKEN = Set.of("23505", "42P07", "42710");
+  private static final Set<String> NAME_TAKEN_STATES = Set.of("23505", "42P07", "42710");
 
   /** The start of the transaction identifies it within its session, in any time zone. */
-  private static final String BEGUN = "select extract(epoch from transaction_timestamp())";
+  private static final String SELECT_TRANSACTION_START =
+      "select extract(epoch from transaction_timestamp())";
 
   /** The driver's record of the state that the server sends after each statement. */
-  private static final @Nullable Method TRANSACTION_STATE =
+  private static final @Nullable Method GET_TRANSACTION_STATE =
       findMethod("org.postgresql.core.BaseConnection", "getTransactionState");
 
   /**
    * The driver's method to cancel a query. Unlike a statement's {@code cancel}, it does not make
    * the statement wait for its answer.
    */
-  private static final @Nullable Method CANCEL = ofDriver("cancelQuery");
+  private static final @Nullable Method CANCEL_QUERY = findDriverMethod("cancelQuery");
 
   /** After how many executions the driver prepares a statement on the server. */
-  private static final @Nullable Method PREPARE_THRESHOLD = ofDriver("getPrepareThreshold");
+  private static final @Nullable Method GET_PREPARE_THRESHOLD =
+      findDriverMethod("getPrepareThreshold");
 
   /** Whether the driver sends savepoints ahead of statements. */
-  private static final @Nullable Method AUTOSAVE = ofDriver("getAutosave");
+  private static final @Nullable Method GET_AUTOSAVE = findDriverMethod("getAutosave");
 
   /** The last value of a setting that the server has reported. */
-  private static final @Nullable Method REPORTED = ofDriver("getParameterStatus", String.class);
+  private static final @Nullable Method GET_PARAMETER_STATUS =
+      findDriverMethod("getParameterStatus", String.class);
 
   /**
    * The setting that serves as a {@link Flag}. It only applies to transactions that begin later, so
    * a value that ends with the current one has no effect. Servers report it from version 14 on.
    */
-  private static final String FLAG = "default_transaction_read_only";
+  private static final String FLAG_SETTING = "default_transaction_read_only";
 
   /**
    * The setting that confirms the flag, since a handler could also turn the flag on by making its
    * session read-only.
    */
-  private static final String NAME = "application_name";
+  private static final String APPLICATION_NAME_SETTING = "application_name";
 
   /**
    * Bowline marks only the driver's default application name: logs and audit triggers may rely on a
    * name that a user chose.
    */
-  private static final String DEFAULT_NAME = "PostgreSQL JDBC Driver";
+  private static final String DEFAULT_APPLICATION_NAME = "PostgreSQL JDBC Driver";
 
-  private static final String MARKED_NAME = DEFAULT_NAME + " (Bowline inbox)";
+  private static final String MARKED_APPLICATION_NAME =
+      DEFAULT_APPLICATION_NAME + " (Bowline inbox)";
 
   /**
    * Raises the flag and marks the default application name. The server compares the name, since the
@@ -120,22 +125,27 @@ final class PostgresqlDialect extends Dialect {
   private static final String RAISE_FLAG =
       ("select set_config('%s', 'on', true),"
               + " case current_setting('%s') when '%s' then set_config('%s', '%s', true) end")
-          .formatted(FLAG, NAME, DEFAULT_NAME, NAME, MARKED_NAME);
+          .formatted(
+              FLAG_SETTING,
+              APPLICATION_NAME_SETTING,
+              DEFAULT_APPLICATION_NAME,
+              APPLICATION_NAME_SETTING,
+              MARKED_APPLICATION_NAME);
 
   /** How often the creation of an index asks for the lock of its table, about every 2 s. */
-  private static final int LOCK_ATTEMPTS = 30;
+  private static final int MAX_TABLE_LOCK_ATTEMPTS = 30;
 
   private static final String LOCK_NOT_AVAILABLE = "55P03";
   private static final String DEADLOCK = "40P01";
-  private static final String ABORTED = "25P02";
+  private static final String TRANSACTION_ABORTED = "25P02";
   private static final String READ_ONLY_TRANSACTION = "25006";
   private static final String IO_ERROR = "58030";
 
   /** The class of insufficient resources: disk full, out of memory, too many connections. */
-  private static final String RESOURCES = "53";
+  private static final String INSUFFICIENT_RESOURCES_CLASS = "53";
 
   /** A method of the driver's public interface. */
-  private static @Nullable Method ofDriver(String method, Class<?>... parameters) {
+  private static @Nullable Method findDriverMethod(String method, Class<?>... parameters) {
     return findMethod("org.postgresql.PGConnection", method, parameters);
   }
 
@@ -153,7 +163,7 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  Set<String> products() {
+  Set<String> productNames() {
     return Set.of("postgresql");
   }
 
@@ -162,7 +172,7 @@ final class PostgresqlDialect extends Dialect {
    * and most rows seem to match, it scans the table by that key, even for a lane that is empty.
    */
   @Override
-  public String leadingEquals(String value) {
+  public String leadingColumnEquals(String value) {
     return "= any (array[" + value + "])";
   }
 
@@ -180,16 +190,16 @@ final class PostgresqlDialect extends Dialect {
         statement.execute(sql);
         return;
       } catch (SQLException failure) {
-        if (NAME_TAKEN.contains(state(failure)) && !taken) {
+        if (NAME_TAKEN_STATES.contains(sqlStateOf(failure)) && !taken) {
           taken = true;
-        } else if (!LOCK_NOT_AVAILABLE.equals(state(failure))) {
+        } else if (!LOCK_NOT_AVAILABLE.equals(sqlStateOf(failure))) {
           throw failure;
-        } else if (attempt < LOCK_ATTEMPTS) {
+        } else if (attempt < MAX_TABLE_LOCK_ATTEMPTS) {
           statement.execute("select pg_sleep(1)");
         } else {
           throw new SQLException(
               "open transactions kept a table locked through "
-                  + LOCK_ATTEMPTS
+                  + MAX_TABLE_LOCK_ATTEMPTS
                   + " attempts to create its missing index. Repeat it when they have ended: "
                   + failure.getMessage(),
               failure.getSQLState(),
@@ -200,40 +210,40 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  public String tableIsReadable() {
+  public String tableIsReadableQuery() {
     return "select has_table_privilege(to_regclass(?), 'select')";
   }
 
   @Override
-  public String tableBytes() {
+  public String tableBytesQuery() {
     return "select pg_total_relation_size(to_regclass(?))";
   }
 
   /** A concurrent build that failed leaves an invalid index. */
   @Override
-  String usableIndexes() {
+  String usableIndexQuery() {
     return "select count(*) from pg_catalog.pg_index where indrelid = to_regclass(?)"
         + " and indexrelid = to_regclass(?) and indisvalid";
   }
 
   @Override
-  List<Hazard> hazards(Connection connection) throws SQLException {
+  List<Hazard> findHazards(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);
-    List<Hazard> found = new ArrayList<>(hazardsOfSettings(session));
-    if (!mayReadCatalog(session)) {
+    List<Hazard> found = new ArrayList<>(findSettingHazards(session));
+    if (!canReadCatalog(session)) {
       String text =
           "this account may not read pg_class, so it is unknown whether a table is unlogged, which"
               + " a crash would empty. Run: grant select on pg_catalog.pg_class to the account";
       found.add(new Hazard(text, Severity.LIMIT, table -> true));
       return found;
     }
-    for (String table : session.list(UNLOGGED, row -> row.getString(1))) {
+    for (String table : session.queryList(SELECT_UNLOGGED_TABLES, row -> row.getString(1))) {
       String text =
           "table %1$s is unlogged, so a crash or failover empties it. Run: alter table %1$s set"
               + " logged";
       found.add(Hazard.ofTable(table, text.formatted(table)));
     }
-    for (String table : session.list(SELDOM_VACUUMED, row -> row.getString(1))) {
+    for (String table : session.queryList(SELECT_SELDOM_VACUUMED_TABLES, row -> row.getString(1))) {
       String text =
           "table %1$s is large, so it is vacuumed seldom, and each poll reads past its deleted"
               + " rows. Run: alter table %1$s set (autovacuum_vacuum_scale_factor = 0,"
@@ -244,17 +254,19 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  boolean mayReadCatalog(Transaction session) throws SQLException {
+  boolean canReadCatalog(Transaction session) throws SQLException {
     return session
-        .first(
+        .queryFirst(
             "select has_table_privilege('pg_catalog.pg_class', 'select')", row -> row.getBoolean(1))
         .orElseThrow();
   }
 
-  private static List<Hazard> hazardsOfSettings(Transaction session) throws SQLException {
+  private static List<Hazard> findSettingHazards(Transaction session) throws SQLException {
     List<Hazard> found = new ArrayList<>();
     List<String> settings =
-        session.first(SETTINGS, row -> List.of(row.getString(1), row.getString(2))).orElseThrow();
+        session
+            .queryFirst(SELECT_SETTINGS, row -> List.of(row.getString(1), row.getString(2)))
+            .orElseThrow();
     // All stores but the outbox turn synchronous_commit on themselves.
     if (settings.get(0).equals("off")) {
       String text =
@@ -278,8 +290,8 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  public String millis() {
-    return toMillis("clock_timestamp()");
+  public String nowMillisSql() {
+    return toMillisSql("clock_timestamp()");
   }
 
   /**
@@ -287,12 +299,12 @@ final class PostgresqlDialect extends Dialect {
    * parse a precision.
    */
   @Override
-  public String now() {
+  public String nowTimestampSql() {
     return "current_timestamp";
   }
 
   @Override
-  public String toTimestamp(String millis) {
+  public String toTimestampSql(String millis) {
     return "to_timestamp(" + millis + " / 1000.0)";
   }
 
@@ -301,46 +313,48 @@ final class PostgresqlDialect extends Dialect {
    * lacks.
    */
   @Override
-  boolean claim(Transaction transaction, String table, List<String> columns, List<Object> key)
+  boolean tryClaimRow(Transaction transaction, String table, List<String> columns, List<Object> key)
       throws SQLException {
     Stream<Object> texts =
         key.stream()
             .map(part -> part instanceof byte[] hash ? HexFormat.of().formatHex(hash) : part);
     long lock = ByteBuffer.wrap(RowKey.of(table, texts.toList())).getLong();
     return transaction
-        .first("select pg_try_advisory_xact_lock(?)", row -> row.getBoolean(1), lock)
+        .queryFirst("select pg_try_advisory_xact_lock(?)", row -> row.getBoolean(1), lock)
         .orElse(false);
   }
 
   @Override
-  public String lockHolder(String table) {
+  public String lockHolderExpression(String table) {
     return "(select min(pid) from pg_catalog.pg_locks where granted and transactionid = %s.xmax)"
         .formatted(table);
   }
 
   @Override
-  public String upsert(String table, List<String> keys, List<String> others) {
+  public String upsertSql(String table, List<String> keys, List<String> others) {
     return "insert into %s (%s) values (%s) on conflict (%s) do update set %s"
         .formatted(
             table,
-            names(keys, others),
-            values(keys, others),
+            joinColumnNames(keys, others),
+            upsertValueList(keys, others),
             String.join(", ", keys),
-            set(others, "excluded.%s"));
+            assignmentList(others, "excluded.%s"));
   }
 
   @Override
-  public String count(int rows) {
-    String values = String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + now() + ")"));
-    return count("values " + values);
+  public String incrementCountersSql(int rows) {
+    String values =
+        String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + nowTimestampSql() + ")"));
+    return upsertCountersFrom("values " + values);
   }
 
   @Override
-  public Optional<String> countIf(String condition) {
-    return Optional.of(count("select ?, ?, ?, ?, ?, " + now() + " where " + condition));
+  public Optional<String> incrementCounterIfSql(String condition) {
+    return Optional.of(
+        upsertCountersFrom("select ?, ?, ?, ?, ?, " + nowTimestampSql() + " where " + condition));
   }
 
-  private static String count(String rows) {
+  private static String upsertCountersFrom(String rows) {
     return "insert into bowline_key_sequence as t (sequence_key, source, topic, key_name,"
         + " last_number, drawn_at) "
         + rows
@@ -355,13 +369,13 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  public boolean hasArrays() {
+  public boolean supportsArrays() {
     return true;
   }
 
   /** A duplicate is skipped without an error, since an error would abort the transaction. */
   @Override
-  public String unlessThere(String insert) {
+  public String ignoringDuplicates(String insert) {
     return insert + " on conflict do nothing";
   }
 
@@ -371,35 +385,36 @@ final class PostgresqlDialect extends Dialect {
       throws SQLException {
     String sql =
         "insert"
-            + InboxInsert.INTO
+            + InboxInsert.INTO_CLAUSE
             + "select decode(k, 'hex'), ?, t, ?, i, "
-            + millis()
+            + nowMillisSql()
             + " from unnest(?, ?, ?) as r (k, t, i) on conflict do nothing returning"
             + " encode(message_key, 'hex')";
     List<String> inserted =
-        transaction.list(
+        transaction.queryList(
             sql,
             row -> row.getString(1),
             insert.groupKey(),
             insert.group(),
-            transaction.texts(insert.rows(), row -> InboxInsert.hex(row.key())),
-            transaction.texts(insert.rows(), InboxInsert.Row::topic),
-            transaction.texts(insert.rows(), InboxInsert.Row::id));
+            transaction.toTextArray(insert.rows(), row -> InboxInsert.toHex(row.key())),
+            transaction.toTextArray(insert.rows(), InboxInsert.Row::topic),
+            transaction.toTextArray(insert.rows(), InboxInsert.Row::id));
     return Optional.of(Set.copyOf(inserted));
   }
 
   @Override
-  Optional<TimedStatement.Cancel> cancel(Connection connection, Statement statement) {
-    Method cancel = CANCEL;
+  Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement) {
+    Method cancel = CANCEL_QUERY;
     return cancel == null
         ? Optional.empty()
-        : driver(connection, cancel).map(driver -> () -> cancel.invoke(driver));
+        : unwrapDriverConnection(connection, cancel).map(driver -> () -> cancel.invoke(driver));
   }
 
   /** The driver's own connection, unless a wrapper hides it. */
-  private static Optional<Object> driver(Connection connection, Method wanted) {
+  private static Optional<Object> unwrapDriverConnection(Connection connection, Method wanted) {
     try {
-      return Optional.of(GuardedConnection.behind(connection).unwrap(wanted.getDeclaringClass()));
+      return Optional.of(
+          GuardedConnection.withoutGuard(connection).unwrap(wanted.getDeclaringClass()));
     } catch (SQLException | RuntimeException hidden) {
       return Optional.empty();
     }
@@ -412,11 +427,11 @@ final class PostgresqlDialect extends Dialect {
       connection.setReadOnly(connection.isReadOnly());
       return false;
     } catch (SQLException open) {
-      if (!TRANSACTION_OPEN.equals(open.getSQLState())) {
+      if (!TRANSACTION_OPEN_STATE.equals(open.getSQLState())) {
         throw open;
       }
     }
-    if (holds(connection)) {
+    if (holdsLocksOrIsAborted(connection)) {
       return true;
     }
     // The pool has opened the transaction, and a rollback would undo the pool's schema or
@@ -425,11 +440,11 @@ final class PostgresqlDialect extends Dialect {
     return false;
   }
 
-  private boolean holds(Connection connection) throws SQLException {
+  private boolean holdsLocksOrIsAborted(Connection connection) throws SQLException {
     try {
-      return ask(connection, HOLDS);
+      return queryBoolean(connection, SELECT_HOLDS_LOCKS);
     } catch (SQLException failure) {
-      if (ABORTED.equals(failure.getSQLState())) {
+      if (TRANSACTION_ABORTED.equals(failure.getSQLState())) {
         return true; // an earlier statement of the transaction has failed
       }
       throw failure;
@@ -437,57 +452,59 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  Optional<String> commitToDisk() {
+  Optional<String> durableCommitSql() {
     return Optional.of(COMMIT_TO_DISK);
   }
 
   @Override
-  TransactionSettings begin(Connection connection, int usual, TimeLimits limits)
+  TransactionSettings beginReadCommitted(Connection connection, int usual, TimeLimits limits)
       throws SQLException {
-    Duration idle = limits.idle();
+    Duration idle = limits.idleTimeout();
     if (usual != Connection.TRANSACTION_READ_COMMITTED) {
       // With some settings the driver sends a savepoint or a query ahead of combined statements,
       // and after those the level can be confirmed, but not changed.
-      execute(connection, READ_COMMITTED);
-      return limitIdle(connection, idle);
+      execute(connection, SET_READ_COMMITTED);
+      return setIdleTimeout(connection, idle);
     }
-    return TransactionSettings.complete(READ_COMMITTED, IDLE_LIMIT + idle.toMillis());
+    return TransactionSettings.ofOwnTransaction(
+        SET_READ_COMMITTED, SET_IDLE_TIMEOUT + idle.toMillis());
   }
 
   @Override
-  TransactionSettings limitIdle(Connection connection, Duration idle) {
-    return TransactionSettings.local(IDLE_LIMIT + idle.toMillis());
+  TransactionSettings setIdleTimeout(Connection connection, Duration idle) {
+    return TransactionSettings.transactionScoped(SET_IDLE_TIMEOUT + idle.toMillis());
   }
 
   /**
    * The isolation level can be sent with a query unless the driver may send a savepoint or a query
-   * ahead; see {@link #begin}.
+   * ahead; see {@link #beginReadCommitted}.
    */
   @Override
   public boolean setsLevelWithStatement(Connection connection) {
-    return askDriver(connection, AUTOSAVE).equals(Optional.of("NEVER"))
-        && combinesQueries(connection);
+    return readDriverProperty(connection, GET_AUTOSAVE).equals(Optional.of("NEVER"))
+        && canCombineQueries(connection);
   }
 
   @Override
-  Optional<Flag> flag(Connection connection) {
-    return isReported(connection, FLAG, "off") && !isNameMarked(connection)
+  Optional<Flag> availableFlag(Connection connection) {
+    return hasReportedValue(connection, FLAG_SETTING, "off") && !isApplicationNameMarked(connection)
         ? Optional.of(
-            new Flag(RAISE_FLAG, () -> isFlagRaised(connection) && isNameMarked(connection)))
+            new Flag(
+                RAISE_FLAG, () -> isFlagRaised(connection) && isApplicationNameMarked(connection)))
         : Optional.empty();
   }
 
   @Override
   public boolean isFlagRaised(Connection connection) {
-    return isReported(connection, FLAG, "on");
+    return hasReportedValue(connection, FLAG_SETTING, "on");
   }
 
-  private static boolean isNameMarked(Connection connection) {
-    return isReported(connection, NAME, MARKED_NAME);
+  private static boolean isApplicationNameMarked(Connection connection) {
+    return hasReportedValue(connection, APPLICATION_NAME_SETTING, MARKED_APPLICATION_NAME);
   }
 
-  private static boolean isReported(Connection connection, String setting, String value) {
-    return askDriver(connection, REPORTED, setting).equals(Optional.of(value));
+  private static boolean hasReportedValue(Connection connection, String setting, String value) {
+    return readDriverProperty(connection, GET_PARAMETER_STATUS, setting).equals(Optional.of(value));
   }
 
   /**
@@ -495,7 +512,7 @@ final class PostgresqlDialect extends Dialect {
    * large one it overestimates a limited query, and would compile it each time.
    */
   @Override
-  Optional<String> useIndexes() {
+  Optional<String> forceIndexesSql() {
     return Optional.of(
         "select set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off',"
             + " true), set_config('jit', 'off', true)");
@@ -503,10 +520,10 @@ final class PostgresqlDialect extends Dialect {
 
   /** Unlike {@code txid_current}, {@code age} finds the next id without using it up. */
   @Override
-  public Optional<String> horizon() {
+  public Optional<String> transactionHorizonQuery() {
     return Optional.of(
         "select "
-            + millis()
+            + nowMillisSql()
             + ", x, x + age(cast(cast(x % 4294967296 as text) as xid))"
             + " from txid_snapshot_xmin(txid_current_snapshot()) x, pg_catalog.pg_class"
             + " where oid = to_regclass(?) and reltuples >= ?");
@@ -517,16 +534,17 @@ final class PostgresqlDialect extends Dialect {
    * of the last query for those of the first.
    */
   @Override
-  boolean combinesQueries(Connection connection) {
-    return !askDriver(connection, PREPARE_THRESHOLD).equals(Optional.of("-1"));
+  boolean canCombineQueries(Connection connection) {
+    return !readDriverProperty(connection, GET_PREPARE_THRESHOLD).equals(Optional.of("-1"));
   }
 
   /**
    * Only PostgreSQL's own driver is known to notice a commit that is sent together with a query.
    */
   @Override
-  boolean combinesCommit(Connection connection) {
-    return askDriver(connection, TRANSACTION_STATE).isPresent() && combinesQueries(connection);
+  boolean canCombineCommit(Connection connection) {
+    return readDriverProperty(connection, GET_TRANSACTION_STATE).isPresent()
+        && canCombineQueries(connection);
   }
 
   @Override
@@ -537,7 +555,7 @@ final class PostgresqlDialect extends Dialect {
   /** Asks the driver, and the server only if the driver cannot be reached. */
   @Override
   boolean isAborted(Connection connection) throws SQLException {
-    Optional<String> state = askDriver(connection, TRANSACTION_STATE);
+    Optional<String> state = readDriverProperty(connection, GET_TRANSACTION_STATE);
     if (state.isPresent()) {
       return state.get().equals("FAILED");
     }
@@ -545,16 +563,16 @@ final class PostgresqlDialect extends Dialect {
       execute(connection, "select 1");
       return false;
     } catch (SQLException failure) {
-      if (ABORTED.equals(failure.getSQLState())) {
+      if (TRANSACTION_ABORTED.equals(failure.getSQLState())) {
         return true;
       }
       throw failure;
     }
   }
 
-  private static Optional<String> askDriver(
+  private static Optional<String> readDriverProperty(
       Connection connection, @Nullable Method getter, Object... arguments) {
-    Object driver = getter == null ? null : driver(connection, getter).orElse(null);
+    Object driver = getter == null ? null : unwrapDriverConnection(connection, getter).orElse(null);
     try {
       return getter == null || driver == null
           ? Optional.empty()
@@ -569,9 +587,10 @@ final class PostgresqlDialect extends Dialect {
    * id.
    */
   @Override
-  TransactionCheck.Evidence mark(Connection connection, String name) throws SQLException {
-    Optional<String> begun = text(connection, BEGUN);
-    return () -> begun.equals(text(connection, BEGUN));
+  TransactionCheck.Evidence markTransaction(Connection connection, String name)
+      throws SQLException {
+    Optional<String> begun = queryText(connection, SELECT_TRANSACTION_START);
+    return () -> begun.equals(queryText(connection, SELECT_TRANSACTION_START));
   }
 
   @Override
@@ -580,35 +599,36 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  public boolean lost(SQLException failure) {
-    return super.lost(failure) || Set.of(DEADLOCK, LOCK_NOT_AVAILABLE).contains(state(failure));
+  public boolean isConflict(SQLException failure) {
+    return super.isConflict(failure)
+        || Set.of(DEADLOCK, LOCK_NOT_AVAILABLE).contains(sqlStateOf(failure));
   }
 
   @Override
-  boolean isBroken(SQLException failure) {
-    return BROKEN.contains(state(failure));
+  boolean isConnectionBroken(SQLException failure) {
+    return BROKEN_CONNECTION_STATES.contains(sqlStateOf(failure));
   }
 
   @Override
-  boolean isUnable(SQLException failure) {
+  boolean isUnableToWrite(SQLException failure) {
     return isReadOnly(failure)
-        || OTHER_SESSION.contains(state(failure))
-        || state(failure).equals(IO_ERROR)
-        || state(failure).startsWith(RESOURCES);
+        || SWITCHED_SESSION_STATES.contains(sqlStateOf(failure))
+        || sqlStateOf(failure).equals(IO_ERROR)
+        || sqlStateOf(failure).startsWith(INSUFFICIENT_RESOURCES_CLASS);
   }
 
   @Override
   boolean isReadOnly(SQLException failure) {
-    return state(failure).equals(READ_ONLY_TRANSACTION);
+    return sqlStateOf(failure).equals(READ_ONLY_TRANSACTION);
   }
 
   @Override
-  String remedy(SQLException failure) {
+  String adviceFor(SQLException failure) {
     if (isReadOnly(failure) && failure.getErrorCode() == 0) { // other drivers add a code
       return ". Unless the server is a replica, turn default_transaction_read_only off for this"
           + " account";
     }
-    return OTHER_SESSION.contains(state(failure))
+    return SWITCHED_SESSION_STATES.contains(sqlStateOf(failure))
         ? ". A pooler such as PgBouncer seems to share sessions without tracking their prepared"
             + " statements: add prepareThreshold=0 to the JDBC address, or set"
             + " max_prepared_statements in PgBouncer 1.21 or later"

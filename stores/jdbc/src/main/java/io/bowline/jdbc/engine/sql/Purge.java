@@ -22,103 +22,105 @@ import org.slf4j.LoggerFactory;
  * uses one connection at a time, and does not rest until nothing is left, since a purge that rests
  * can be outrun. Thread-safe.
  *
- * <p>A store that can be closed starts passes by a {@linkplain #every timer}. The others start them
- * when they are {@linkplain #used used}, so that nothing outlives such a store.
+ * <p>A store that can be closed starts passes by a {@linkplain #scheduleEvery timer}. The others
+ * start them when they are {@linkplain #startPassIfDue used}, so that nothing outlives such a
+ * store.
  *
  * <p>On a saturated database, many handlers can still add rows faster than one connection deletes
- * them. So a purge that falls behind while it works {@linkplain #throttle throttles} them. One that
- * catches up, as after a downtime, does not.
+ * them. So a purge that falls behind while it works {@linkplain #throttleWriter throttles} them.
+ * One that catches up, as after a downtime, does not.
  */
 public final class Purge implements Purging, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Purge.class);
 
   /** The time between two passes, unless the store has a setting for it: 1 min. */
-  public static final Duration EVERY = Duration.ofMinutes(1);
+  public static final Duration DEFAULT_INTERVAL = Duration.ofMinutes(1);
 
   /** The first pass is early, so that a process that runs briefly purges too. */
-  private static final Duration FIRST_AFTER = Duration.ofSeconds(10);
+  private static final Duration FIRST_PASS_DELAY = Duration.ofSeconds(10);
 
   /**
    * After this many uses of the store, the first pass starts even before its delay is over: 256.
    */
-  public static final int FIRST_AFTER_USES = 256;
+  public static final int USES_BEFORE_FIRST_PASS = 256;
 
   /** Writers are throttled once the lag has grown by this much without a rest: 10 min. */
-  private static final Duration LATE = Duration.ofMinutes(10);
+  private static final Duration LAG_GROWTH_BEFORE_THROTTLING = Duration.ofMinutes(10);
 
   /** How many rows throttled writers may add for each deleted one, so that the purge catches up. */
-  private static final double ADDED_PER_DELETED = 0.8;
+  private static final double ROWS_ALLOWED_PER_DELETED_ROW = 0.8;
 
   /**
    * How long after a step throttled writers wait for the next one, so that a stuck purge does not
    * stop them: 1 s.
    */
-  private static final long LONGEST_WAIT_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long MAX_THROTTLE_WAIT_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
    * Purges have several threads, so that an unresponsive database does not delay the purge of
    * another.
    */
-  private static final int MOST_THREADS = 4;
+  private static final int MAX_THREADS = 4;
 
-  private static final ScheduledExecutorService THREADS =
-      Threads.timer("bowline-purge", MOST_THREADS, Duration.ofSeconds(10));
+  private static final ScheduledExecutorService SHARED_EXECUTOR =
+      Threads.newTimer("bowline-purge", MAX_THREADS, Duration.ofSeconds(10));
 
   private final List<Job> jobs = new CopyOnWriteArrayList<>();
-  private final OncePerMinute warnings = new OncePerMinute();
-  private final AtomicInteger usesLeft = new AtomicInteger(FIRST_AFTER_USES);
-  private volatile long due = System.nanoTime() + FIRST_AFTER.toNanos();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final AtomicInteger usesUntilFirstPass = new AtomicInteger(USES_BEFORE_FIRST_PASS);
+  private volatile long nextPassNanos = System.nanoTime() + FIRST_PASS_DELAY.toNanos();
 
   /** The jobs that the current pass has not finished. The first one is running. */
-  private final Queue<Job> unfinished = new ArrayDeque<>();
+  private final Queue<Job> unfinishedJobs = new ArrayDeque<>();
 
-  private volatile long throttledUntil = System.nanoTime();
+  private volatile long throttledUntilNanos = System.nanoTime();
 
   /** The rows that throttled writers may add before the next step. */
-  private double allowance;
+  private double allowedRows;
 
   private @Nullable Future<?> timer;
   private boolean closed;
 
   /** Deletes some expired rows in one transaction. It is never called concurrently. */
   public interface Task {
-    Step next();
+    Step runStep();
   }
 
   /**
    * The result of one transaction.
    *
-   * @param foreign the rows of other owners that it has read past
-   * @param more whether the pass continues
+   * @param foreignRows the rows of other owners that it has read past
+   * @param hasMore whether the pass continues
    * @param lag how long ago the oldest remaining row expired
    */
-  public record Step(int deleted, int foreign, boolean more, Duration lag) {
+  public record Step(int deletedRows, int foreignRows, boolean hasMore, Duration lag) {
     public static final Step DONE = new Step(0, false, Duration.ZERO);
 
-    public Step(int deleted, boolean more, Duration lag) {
-      this(deleted, 0, more, lag);
+    public Step(int deletedRows, boolean hasMore, Duration lag) {
+      this(deletedRows, 0, hasMore, lag);
     }
   }
 
   /** Adds a task to the following passes. */
-  public Purge add(String table, Task task) {
+  public Purge addTask(String table, Task task) {
     jobs.add(new Job(table, task));
     return this;
   }
 
   /** Starts a pass at this interval, until the purge is closed. */
-  public synchronized Purge every(Duration interval) {
-    timer = Threads.repeat(THREADS, interval, this::start);
+  public synchronized Purge scheduleEvery(Duration interval) {
+    timer = Threads.repeat(SHARED_EXECUTOR, interval, this::startPass);
     return this;
   }
 
   /** Starts a pass if one is due. It never waits for the database. */
-  public void used() {
+  public void startPassIfDue() {
     long now = System.nanoTime();
-    if (now - due >= 0 || (usesLeft.get() > 0 && usesLeft.decrementAndGet() == 0)) {
-      due = now + EVERY.toNanos();
-      usesLeft.set(0);
-      start();
+    if (now - nextPassNanos >= 0
+        || (usesUntilFirstPass.get() > 0 && usesUntilFirstPass.decrementAndGet() == 0)) {
+      nextPassNanos = now + DEFAULT_INTERVAL.toNanos();
+      usesUntilFirstPass.set(0);
+      startPass();
     }
   }
 
@@ -126,8 +128,8 @@ public final class Purge implements Purging, AutoCloseable {
    * Called before this many rows are added, without a connection. Waits for at most 1 s, and only
    * while the purge is outrun, makes progress, and is slower than the writers.
    */
-  public void throttle(int rows) {
-    long until = throttledUntil;
+  public void throttleWriter(int rows) {
+    long until = throttledUntilNanos;
     if (until - System.nanoTime() > 0) {
       awaitAllowance(rows, until);
     }
@@ -135,50 +137,50 @@ public final class Purge implements Purging, AutoCloseable {
 
   private synchronized void awaitAllowance(int rows, long until) {
     try {
-      while (allowance <= 0 && !unfinished.isEmpty() && until - System.nanoTime() > 0) {
+      while (allowedRows <= 0 && !unfinishedJobs.isEmpty() && until - System.nanoTime() > 0) {
         TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-    allowance -= rows;
+    allowedRows -= rows;
   }
 
-  private synchronized void start() {
-    boolean idle = unfinished.isEmpty();
-    jobs.stream().filter(job -> !unfinished.contains(job)).forEach(unfinished::add);
+  private synchronized void startPass() {
+    boolean idle = unfinishedJobs.isEmpty();
+    jobs.stream().filter(job -> !unfinishedJobs.contains(job)).forEach(unfinishedJobs::add);
     if (idle) {
-      proceed();
+      submitNextStep();
     }
   }
 
   /** Each step is queued anew, so that a large backlog keeps no other purge from its thread. */
-  private synchronized void proceed() {
-    Job job = unfinished.peek();
+  private synchronized void submitNextStep() {
+    Job job = unfinishedJobs.peek();
     if (job != null && !closed) {
-      THREADS.execute(() -> finished(job.step()));
+      SHARED_EXECUTOR.execute(() -> onStepFinished(job.runStep()));
     }
   }
 
-  private synchronized void finished(Step step) {
-    Job job = unfinished.remove();
-    if (step.more) {
-      unfinished.add(job);
+  private synchronized void onStepFinished(Step step) {
+    Job job = unfinishedJobs.remove();
+    if (step.hasMore) {
+      unfinishedJobs.add(job);
     }
-    if (unfinished.isEmpty()) {
-      allowance = 0;
-    } else if (job.lost.compareTo(LATE) > 0) {
+    if (unfinishedJobs.isEmpty()) {
+      allowedRows = 0;
+    } else if (job.lagGrowth.compareTo(LAG_GROWTH_BEFORE_THROTTLING) > 0) {
       // Foreign rows count, or writers would be held to their small part of a shared table.
-      int passed = step.deleted + step.foreign;
+      int passed = step.deletedRows + step.foreignRows;
       if (passed > 0) {
-        allowance = Math.min(allowance, 0) + ADDED_PER_DELETED * passed;
+        allowedRows = Math.min(allowedRows, 0) + ROWS_ALLOWED_PER_DELETED_ROW * passed;
       }
-      if (step.deleted > 0) {
-        throttledUntil = System.nanoTime() + LONGEST_WAIT_NANOS;
+      if (step.deletedRows > 0) {
+        throttledUntilNanos = System.nanoTime() + MAX_THROTTLE_WAIT_NANOS;
       }
     }
     notifyAll();
-    proceed();
+    submitNextStep();
   }
 
   @Override
@@ -202,11 +204,11 @@ public final class Purge implements Purging, AutoCloseable {
     private volatile Duration lag = Duration.ZERO;
 
     /** How much the lag has grown from step to step, less what it has shrunk since. */
-    private Duration lost = Duration.ZERO;
+    private Duration lagGrowth = Duration.ZERO;
 
-    private boolean resting = true;
-    private boolean failing;
-    private long attempted;
+    private boolean betweenPasses = true;
+    private boolean lastStepFailed;
+    private long lastAttemptNanos;
 
     Job(String table, Task task) {
       this.table = table;
@@ -217,22 +219,22 @@ public final class Purge implements Purging, AutoCloseable {
      * Runs one step of the task, and updates the lag. While steps fail, the lag grows with the
      * elapsed time.
      */
-    Step step() {
+    Step runStep() {
       long now = System.nanoTime();
       try {
-        Step step = task.next();
+        Step step = task.runStep();
         Duration change = step.lag.minus(lag);
-        lost = resting && !change.isNegative() ? lost : lost.plus(change);
-        lost = lost.isNegative() ? Duration.ZERO : lost;
-        resting = !step.more;
+        lagGrowth = betweenPasses && !change.isNegative() ? lagGrowth : lagGrowth.plus(change);
+        lagGrowth = lagGrowth.isNegative() ? Duration.ZERO : lagGrowth;
+        betweenPasses = !step.hasMore;
         lag = step.lag;
-        failing = false;
+        lastStepFailed = false;
         return step;
       } catch (RuntimeException | Error failure) {
-        lag = Duration.ofNanos(failing ? now - attempted : 0).plus(lag);
-        failing = true;
-        resting = true;
-        if (warnings.allows(table)) {
+        lag = Duration.ofNanos(lastStepFailed ? now - lastAttemptNanos : 0).plus(lag);
+        lastStepFailed = true;
+        betweenPasses = true;
+        if (warningLimiter.allows(table)) {
           log.warn(
               "Expired rows of table {} could not be deleted, so it grows until a later attempt"
                   + " succeeds. Logged at most once a minute",
@@ -241,7 +243,7 @@ public final class Purge implements Purging, AutoCloseable {
         }
         return Step.DONE;
       } finally {
-        attempted = now;
+        lastAttemptNanos = now;
       }
     }
   }

@@ -11,7 +11,7 @@ public final class RedactedAddress {
   static String of(Connection connection) {
     try {
       String url = connection.getMetaData().getURL();
-      return url == null ? "a database" : bare(url);
+      return url == null ? "a database" : redactUrl(url);
     } catch (SQLException unknown) {
       return "a database";
     }
@@ -21,7 +21,7 @@ public final class RedactedAddress {
    * Removes user, password and settings from a JDBC URL. MySQL also takes them before each host,
    * and in parentheses: {@code (host=h,password=p)}.
    */
-  public static String bare(String url) {
+  public static String redactUrl(String url) {
     return url.replaceFirst("(?s)[?;&][\\w.-]+=.*", "")
         .replaceFirst("(?s)//.*@", "//")
         .replaceFirst("(?is)[(,]\\s*(?:user|password\\d?)\\s*=.*\\)", "…)")

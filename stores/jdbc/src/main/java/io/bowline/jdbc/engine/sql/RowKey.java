@@ -13,13 +13,13 @@ import java.util.stream.IntStream;
  */
 public final class RowKey {
   /** The length of a key in bytes. */
-  static final int LENGTH = NameDigest.LENGTH;
+  static final int LENGTH_BYTES = NameDigest.LENGTH;
 
   /** The most characters of a name in a column, which only people read. */
-  private static final int SHOWN = 255;
+  private static final int MAX_COLUMN_CHARS = 255;
 
   /** The most names in an error. */
-  private static final int LISTED = 5;
+  private static final int MAX_LISTED_NAMES = 5;
 
   private RowKey() {}
 
@@ -32,7 +32,7 @@ public final class RowKey {
    * The indexes of the keys in ascending order. All transactions use this order for their rows, so
    * that two with common rows do not deadlock.
    */
-  public static List<Integer> ascending(List<byte[]> keys) {
+  public static List<Integer> indexesInLockOrder(List<byte[]> keys) {
     return IntStream.range(0, keys.size())
         .boxed()
         .sorted((one, other) -> Arrays.compare(keys.get(one), keys.get(other)))
@@ -40,12 +40,12 @@ public final class RowKey {
   }
 
   /** A name, truncated to the length of its column. */
-  public static String shown(String name) {
-    return shown(name, SHOWN);
+  public static String truncateName(String name) {
+    return truncateName(name, MAX_COLUMN_CHARS);
   }
 
   /** A name, truncated to this length. */
-  public static String shown(String name, int length) {
+  public static String truncateName(String name, int length) {
     int end = Math.min(name.length(), length); // H2 counts a letter beyond 16 bits twice
     boolean halved = end < name.length() && Character.isHighSurrogate(name.charAt(end - 1));
     String cut = name.substring(0, halved ? end - 1 : end);
@@ -53,14 +53,17 @@ public final class RowKey {
   }
 
   /** The first few of these names, each once, for errors. */
-  public static String listed(List<String> names) {
+  public static String summarizeNames(List<String> names) {
     List<String> distinct = names.stream().distinct().toList();
     String first =
         String.join(
             ", ",
-            distinct.stream().limit(LISTED).map(name -> UserText.shown(name, SHOWN)).toList());
-    return distinct.size() > LISTED
-        ? first + " and " + (distinct.size() - LISTED) + " more"
+            distinct.stream()
+                .limit(MAX_LISTED_NAMES)
+                .map(name -> UserText.truncateAndEscape(name, MAX_COLUMN_CHARS))
+                .toList());
+    return distinct.size() > MAX_LISTED_NAMES
+        ? first + " and " + (distinct.size() - MAX_LISTED_NAMES) + " more"
         : first;
   }
 }

@@ -19,12 +19,12 @@ public enum Script {
   RESEND;
 
   /** The name of the resource for a database. */
-  public String file(Dialect dialect) {
-    return file(name().toLowerCase(Locale.ROOT), dialect);
+  public String resourceName(Dialect dialect) {
+    return resourceName(name().toLowerCase(Locale.ROOT), dialect);
   }
 
   /** The name of the resource with the tables of one feature. */
-  public static String file(String feature, Dialect dialect) {
+  public static String resourceName(String feature, Dialect dialect) {
     return "bowline/" + feature + "-" + dialect.name() + ".sql";
   }
 }

@@ -28,59 +28,61 @@ public enum SqlFailure {
    * and faults of the server. Any other names what is wrong with the handler's changes, as found by
    * a deferred constraint or trigger, or by statements that a manager runs at the commit.
    */
-  private static final Set<String> UNCERTAIN = Set.of("HY", "S1", "57", "58", "70", "XX");
+  private static final Set<String> UNCERTAIN_COMMIT_STATE_CLASSES =
+      Set.of("HY", "S1", "57", "58", "70", "XX");
 
   /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int DEEPEST = 16;
+  private static final int MAX_CAUSE_DEPTH = 16;
 
   /**
    * The most failures that are read by {@code getNextException}, since their chain may be circular.
    */
-  private static final int LONGEST_CHAIN = 100_000;
+  private static final int MAX_CHAINED_FAILURES = 100_000;
 
   /** The codes of a missing right: two of MariaDB and MySQL, and that of H2. */
-  private static final Set<Integer> DENIED = Set.of(1142, 1143, 90_096);
+  private static final Set<Integer> ACCESS_DENIED_CODES = Set.of(1142, 1143, 90_096);
 
   /** Classifies a failure of a database. */
-  public static SqlFailure of(Dialect dialect, SQLException failure) {
-    if (dialect.lost(failure)) {
+  public static SqlFailure classify(Dialect dialect, SQLException failure) {
+    if (dialect.isConflict(failure)) {
       return LOST;
     }
-    if (dialect.isBroken(failure) || isOfConnection(failure)) {
+    if (dialect.isConnectionBroken(failure) || isStandardConnectionFailure(failure)) {
       return BROKEN;
     }
-    return dialect.isUnable(failure) ? UNABLE : OTHER;
+    return dialect.isUnableToWrite(failure) ? UNABLE : OTHER;
   }
 
   /** Whether a connection has failed, to a database of any kind. */
-  public static boolean isBroken(SQLException failure) {
-    return isOfConnection(failure)
-        || Dialects.all().stream().anyMatch(dialect -> dialect.isBroken(failure));
+  public static boolean isConnectionBroken(SQLException failure) {
+    return isStandardConnectionFailure(failure)
+        || Dialects.all().stream().anyMatch(dialect -> dialect.isConnectionBroken(failure));
   }
 
   /** MariaDB's driver throws a transient connection exception for each state it does not know. */
-  private static boolean isOfConnection(SQLException failure) {
-    return Dialect.state(failure).startsWith("08")
+  private static boolean isStandardConnectionFailure(SQLException failure) {
+    return Dialect.sqlStateOf(failure).startsWith("08")
         || failure instanceof SQLRecoverableException
         || (failure instanceof SQLTransientConnectionException && failure.getErrorCode() == 0)
         || failure instanceof SQLNonTransientConnectionException;
   }
 
   /** Whether the account lacks a right to a table or a column. */
-  public static boolean isDenied(SQLException failure) {
-    return Dialect.state(failure).equals("42501") || DENIED.contains(failure.getErrorCode());
+  public static boolean isAccessDenied(SQLException failure) {
+    return Dialect.sqlStateOf(failure).equals("42501")
+        || ACCESS_DENIED_CODES.contains(failure.getErrorCode());
   }
 
   /** Whether a table does not exist: by the state of PostgreSQL, or those of the others. */
   public static boolean isMissingTable(SQLException failure) {
-    return Dialect.state(failure).matches("42P01|42S0[234]");
+    return Dialect.sqlStateOf(failure).matches("42P01|42S0[234]");
   }
 
   /** A failure and those that are chained to it: a batch may have one for each statement. */
-  static List<SQLException> chain(SQLException failure) {
+  static List<SQLException> chainedFailures(SQLException failure) {
     List<SQLException> chain = new ArrayList<>();
     for (SQLException next = failure;
-        next != null && chain.size() < LONGEST_CHAIN;
+        next != null && chain.size() < MAX_CHAINED_FAILURES;
         next = next.getNextException()) {
       chain.add(next);
     }
@@ -88,9 +90,9 @@ public enum SqlFailure {
   }
 
   /** Finds the first SQLException among a failure and its causes. */
-  public static Optional<SQLException> in(Throwable failure) {
+  public static Optional<SQLException> findSqlException(Throwable failure) {
     Throwable cause = failure;
-    for (int depth = 0; cause != null && depth < DEEPEST; depth++) {
+    for (int depth = 0; cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
       if (cause instanceof SQLException found) {
         return Optional.of(found);
       }
@@ -100,9 +102,9 @@ public enum SqlFailure {
   }
 
   /** A sentence to append to a failure that a setting causes; empty for all others. */
-  public static String remedy(Throwable failure) {
-    return in(failure).stream()
-        .flatMap(sql -> Dialects.all().stream().map(dialect -> dialect.remedy(sql)))
+  public static String adviceFor(Throwable failure) {
+    return findSqlException(failure).stream()
+        .flatMap(sql -> Dialects.all().stream().map(dialect -> dialect.adviceFor(sql)))
         .collect(Collectors.joining());
   }
 
@@ -110,16 +112,18 @@ public enum SqlFailure {
    * Classifies a failed commit. Unless the database refused it because of the handler's changes, it
    * may have succeeded, as after a broken connection.
    */
-  public static SqlFailure ofCommit(Dialect dialect, SQLException failure) {
-    SqlFailure kind = of(dialect, failure);
+  public static SqlFailure classifyCommitFailure(Dialect dialect, SQLException failure) {
+    SqlFailure kind = classify(dialect, failure);
     String state = failure.getSQLState();
     boolean refused =
-        state != null && state.length() > 1 && !UNCERTAIN.contains(state.substring(0, 2));
+        state != null
+            && state.length() > 1
+            && !UNCERTAIN_COMMIT_STATE_CLASSES.contains(state.substring(0, 2));
     return kind == OTHER && !refused ? BROKEN : kind;
   }
 
   /** Names this failure in the terms that the inboxes of all databases share. */
-  public InboxVerdict.Cause cause() {
+  public InboxVerdict.Cause toVerdictCause() {
     return InboxVerdict.Cause.valueOf(name());
   }
 }

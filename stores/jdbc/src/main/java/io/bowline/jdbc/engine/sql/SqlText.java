@@ -11,45 +11,47 @@ import java.util.Set;
  * not a parser. Pure.
  */
 final class SqlText {
-  private static final Set<String> ENDS = Set.of("commit", "abort", "end", "begin", "start");
+  private static final Set<String> TRANSACTION_BOUNDARY_KEYWORDS =
+      Set.of("commit", "abort", "end", "begin", "start");
 
-  private static final int MOST_WORDS = 4;
+  private static final int MAX_WORDS = 4;
 
   /** How many characters of a statement are read to find its first words. */
-  private static final int MOST_READ = 100;
+  private static final int MAX_SCANNED_CHARS = 100;
 
   private SqlText() {}
 
   /** Whether a statement ends the transaction or begins another. */
   static boolean endsTransaction(Dialect dialect, String sql) {
     List<String> words = firstWords(sql);
-    String first = word(words, 0);
-    String second = word(words, 1);
+    String first = wordAt(words, 0);
+    String second = wordAt(words, 1);
     return switch (first) {
       case "rollback" -> !words.contains("to");
       case "set" -> words.contains("autocommit");
       case "prepare" -> second.equals("transaction");
-      default -> ENDS.contains(first) || dialect.commitsImplicitly(first, second);
+      default ->
+          TRANSACTION_BOUNDARY_KEYWORDS.contains(first) || dialect.commitsImplicitly(first, second);
     };
   }
 
   /** The first word of a statement, in lower case; empty if it has none. */
   static String firstWord(String sql) {
-    return word(firstWords(sql), 0);
+    return wordAt(firstWords(sql), 0);
   }
 
-  private static String word(List<String> words, int at) {
+  private static String wordAt(List<String> words, int at) {
     return at < words.size() ? words.get(at) : "";
   }
 
   /** Reads only as much as necessary, since each statement of a handler is checked. */
   private static List<String> firstWords(String sql) {
-    List<String> words = new ArrayList<>(MOST_WORDS);
-    int at = begin(sql);
-    int end = Math.min(sql.length(), at + MOST_READ);
-    while (at < end && words.size() < MOST_WORDS) {
+    List<String> words = new ArrayList<>(MAX_WORDS);
+    int at = indexOfFirstWord(sql);
+    int end = Math.min(sql.length(), at + MAX_SCANNED_CHARS);
+    while (at < end && words.size() < MAX_WORDS) {
       int from = at;
-      while (at < end && isOfWord(sql.charAt(at))) {
+      while (at < end && isWordCharacter(sql.charAt(at))) {
         at++;
       }
       if (at > from) {
@@ -61,18 +63,18 @@ final class SqlText {
     return words;
   }
 
-  private static boolean isOfWord(char one) {
+  private static boolean isWordCharacter(char one) {
     return (one >= 'a' && one <= 'z') || (one >= 'A' && one <= 'Z') || one == '_';
   }
 
   /** The index of the first word, after blanks and comments. */
-  private static int begin(String sql) {
+  private static int indexOfFirstWord(String sql) {
     int at = 0;
     while (at < sql.length()) {
       if (sql.startsWith("--", at)) {
-        at = after(sql, "\n", at);
+        at = indexAfter(sql, "\n", at);
       } else if (sql.startsWith("/*", at)) {
-        at = after(sql, "*/", at);
+        at = indexAfter(sql, "*/", at);
       } else if (Character.isLetter(sql.charAt(at))) {
         return at;
       } else {
@@ -82,8 +84,8 @@ final class SqlText {
     return at;
   }
 
-  private static int after(String sql, String mark, int from) {
-    int found = sql.indexOf(mark, from + 2);
-    return found < 0 ? sql.length() : found + mark.length();
+  private static int indexAfter(String sql, String terminator, int from) {
+    int found = sql.indexOf(terminator, from + 2);
+    return found < 0 ? sql.length() : found + terminator.length();
   }
 }

@@ -21,67 +21,72 @@ import java.util.function.Predicate;
  */
 public final class Sweep implements Purge.Task {
   /** The most rows of a page, unless the store has another limit: 1,000. */
-  public static final int ROWS_AT_ONCE = 1_000;
+  public static final int DEFAULT_PAGE_SIZE = 1_000;
 
   /** The most pages that a step tries to claim, and so the most instances that delete at once. */
-  private static final int MOST_AT_ONCE = 4;
+  private static final int MAX_CLAIM_ATTEMPTS = 4;
 
   /** The position that precedes the time of every row. */
-  private static final long START = -1;
+  private static final long START_POSITION = -1;
 
   /**
    * The sweep starts over daily, since a restore of the database can put rows behind its position.
    */
-  private static final long RESTART_NANOS = Duration.ofDays(1).toNanos();
+  private static final long RESTART_INTERVAL_NANOS = Duration.ofDays(1).toNanos();
 
   private final Transactions transactions;
   private final AgedRows rows;
-  private final Duration kept;
-  private final int atOnce;
+  private final Duration retention;
+  private final int pageSize;
   private final Set<String> owners = ConcurrentHashMap.newKeySet();
-  private final AtomicBoolean newOwner = new AtomicBoolean();
+  private final AtomicBoolean hasNewOwner = new AtomicBoolean();
 
-  /** Up to this time no row is left to delete. Only {@link #next} uses it. */
-  private long position = START;
+  /** Up to this time no row is left to delete. Only {@link #runStep} uses it. */
+  private long sweptUpToMillis = START_POSITION;
 
-  private long started = System.nanoTime();
+  private long lastRestartNanos = System.nanoTime();
 
   /**
    * Consecutive expired rows of the index.
    *
-   * @param own the rows that are to be deleted
-   * @param foreign how many rows of other owners the page has
-   * @param end the time of the last row
-   * @param more whether further expired rows may follow
-   * @param split whether some following rows may have the time {@code endMillis} too
+   * @param ownRows the rows that are to be deleted
+   * @param foreignCount how many rows of other owners the page has
+   * @param endMillis the time of the last row
+   * @param hasMore whether further expired rows may follow
+   * @param endsAmongEqualTimes whether some following rows may have the time {@code endMillis} too
    */
-  private record Page(List<Row> own, int foreign, long end, boolean more, boolean split) {
+  private record Page(
+      List<Row> ownRows,
+      int foreignCount,
+      long endMillis,
+      boolean hasMore,
+      boolean endsAmongEqualTimes) {
     /**
      * The position after this page. Rows with the page's last time are read again as long as some
      * of them were deleted.
      */
-    long next(int deleted) {
-      return split && deleted > 0 ? end - 1 : end;
+    long nextPosition(int deleted) {
+      return endsAmongEqualTimes && deleted > 0 ? endMillis - 1 : endMillis;
     }
   }
 
   private record Progress(long position, Step step) {}
 
   /**
-   * @param kept the age at which a row expires, by the database's clock
-   * @param atOnce the most rows of a page
+   * @param retention the age at which a row expires, by the database's clock
+   * @param pageSize the most rows of a page
    */
-  public Sweep(Transactions transactions, AgedRows rows, Duration kept, int atOnce) {
+  public Sweep(Transactions transactions, AgedRows rows, Duration retention, int pageSize) {
     this.transactions = transactions;
     this.rows = rows;
-    this.kept = kept;
-    this.atOnce = atOnce;
+    this.retention = retention;
+    this.pageSize = pageSize;
   }
 
-  /** Adds an {@linkplain AgedRows#owner owner} whose rows are deleted. */
-  public void own(String owner) {
+  /** Adds an {@linkplain AgedRows#ownerKeyOf owner} whose rows are deleted. */
+  public void addOwner(String owner) {
     if (!owners.contains(owner) && owners.add(owner)) {
-      newOwner.set(true);
+      hasNewOwner.set(true);
     }
   }
 
@@ -92,41 +97,43 @@ public final class Sweep implements Purge.Task {
     return rows.hasOwners() && owners.isEmpty();
   }
 
-  private boolean isOwn(Row row) {
+  private boolean isOwnRow(Row row) {
     return !rows.hasOwners() || owners.contains(row.owner());
   }
 
   @Override
-  public Step next() {
+  public Step runStep() {
     if (ownsNothing()) {
       return Step.DONE;
     }
-    if (newOwner.getAndSet(false) || System.nanoTime() - started > RESTART_NANOS) {
-      position = START;
-      started = System.nanoTime();
+    if (hasNewOwner.getAndSet(false)
+        || System.nanoTime() - lastRestartNanos > RESTART_INTERVAL_NANOS) {
+      sweptUpToMillis = START_POSITION;
+      lastRestartNanos = System.nanoTime();
     }
-    Progress progress = transactions.run(what(), this::deleteUnclaimedPage);
-    position = progress.position;
+    Progress progress = transactions.run(describeOperation(), this::deleteUnclaimedPage);
+    sweptUpToMillis = progress.position;
     return progress.step;
   }
 
-  private String what() {
+  private String describeOperation() {
     return "Deleting expired rows of table " + rows.table();
   }
 
   /** The position stays before a page of another instance, whose transaction may fail. */
   private Progress deleteUnclaimedPage(Transaction transaction) throws SQLException {
-    long expiry = begin(transaction, kept);
-    long passed = position;
-    long after = position;
-    for (int tried = 0; tried < MOST_AT_ONCE; tried++) {
-      Page page = read(transaction, after, expiry, this::isOwn);
-      if (page.own.isEmpty() || rows.claim(transaction, page.own.get(0))) {
-        Progress done = delete(transaction, page, expiry);
+    long expiry = prepareAndReadCutoff(transaction, retention);
+    long passed = sweptUpToMillis;
+    long after = sweptUpToMillis;
+    for (int tried = 0; tried < MAX_CLAIM_ATTEMPTS; tried++) {
+      Page page = readPage(transaction, after, expiry, this::isOwnRow);
+      if (page.ownRows.isEmpty() || rows.tryClaim(transaction, page.ownRows.get(0))) {
+        Progress done = deletePage(transaction, page, expiry);
         return tried == 0 ? done : new Progress(passed, done.step);
       }
-      passed = tried == 0 ? Math.max(position, page.own.get(0).time() - 1) : passed;
-      after = page.end;
+      passed =
+          tried == 0 ? Math.max(sweptUpToMillis, page.ownRows.get(0).timeMillis() - 1) : passed;
+      after = page.endMillis;
     }
     return new Progress(passed, new Step(0, false, Duration.ofMillis(expiry - passed)));
   }
@@ -135,58 +142,61 @@ public final class Sweep implements Purge.Task {
    * Deletes all of this sweep's rows that have reached this age, on the caller's thread, and
    * returns their number.
    */
-  public long all(Duration age) {
-    return all(age, this::isOwn);
+  public long deleteOlderThan(Duration age) {
+    return deleteMatching(age, this::isOwnRow);
   }
 
-  /** Like {@link #all(Duration)}, for the rows of every owner. */
-  public long allOfAnyOwner(Duration age) {
-    return all(age, row -> true);
+  /** Like {@link #deleteOlderThan(Duration)}, for the rows of every owner. */
+  public long deleteForAllOwners(Duration age) {
+    return deleteMatching(age, row -> true);
   }
 
-  private long all(Duration age, Predicate<Row> wanted) {
+  private long deleteMatching(Duration age, Predicate<Row> wanted) {
     long deleted = 0;
-    Progress progress = new Progress(START, Step.DONE);
+    Progress progress = new Progress(START_POSITION, Step.DONE);
     do {
       long after = progress.position;
       progress =
           transactions.run(
-              what(),
+              describeOperation(),
               transaction -> {
-                long expiry = begin(transaction, age);
-                return delete(transaction, read(transaction, after, expiry, wanted), expiry);
+                long expiry = prepareAndReadCutoff(transaction, age);
+                return deletePage(
+                    transaction, readPage(transaction, after, expiry, wanted), expiry);
               });
-      deleted += progress.step.deleted();
-    } while (progress.step.more());
+      deleted += progress.step.deletedRows();
+    } while (progress.step.hasMore());
     return deleted;
   }
 
   /** Returns the time up to which rows have expired. */
-  private static long begin(Transaction transaction, Duration age) throws SQLException {
-    transaction.useIndexes();
-    return Math.max(START, transaction.now() - age.toMillis());
+  private static long prepareAndReadCutoff(Transaction transaction, Duration age)
+      throws SQLException {
+    transaction.forceIndexes();
+    return Math.max(START_POSITION, transaction.queryNowMillis() - age.toMillis());
   }
 
   /** A page ends between two times if it can, so that all instances see the same pages. */
-  private Page read(Transaction transaction, long after, long expiry, Predicate<Row> wanted)
+  private Page readPage(Transaction transaction, long after, long expiry, Predicate<Row> wanted)
       throws SQLException {
-    List<Row> read = rows.read(transaction, after, expiry, atOnce);
+    List<Row> read = rows.readOldest(transaction, after, expiry, pageSize);
     if (read.isEmpty()) {
       return new Page(read, 0, after, false, false);
     }
-    long last = read.get(read.size() - 1).time();
-    boolean more = read.size() == atOnce;
-    boolean split = more && read.get(0).time() == last;
+    long last = read.get(read.size() - 1).timeMillis();
+    boolean more = read.size() == pageSize;
+    boolean split = more && read.get(0).timeMillis() == last;
     List<Row> page =
-        more && !split ? read.stream().filter(row -> row.time() < last).toList() : read;
-    long end = page.get(page.size() - 1).time();
+        more && !split ? read.stream().filter(row -> row.timeMillis() < last).toList() : read;
+    long end = page.get(page.size() - 1).timeMillis();
     List<Row> own = page.stream().filter(wanted).toList();
     return new Page(own, page.size() - own.size(), end, more, split);
   }
 
-  private Progress delete(Transaction transaction, Page page, long expiry) throws SQLException {
-    int deleted = rows.delete(transaction, page.own, expiry);
-    Duration lag = Duration.ofMillis(page.more ? expiry - page.end : 0);
-    return new Progress(page.next(deleted), new Step(deleted, page.foreign, page.more, lag));
+  private Progress deletePage(Transaction transaction, Page page, long expiry) throws SQLException {
+    int deleted = rows.deleteIfExpired(transaction, page.ownRows, expiry);
+    Duration lag = Duration.ofMillis(page.hasMore ? expiry - page.endMillis : 0);
+    return new Progress(
+        page.nextPosition(deleted), new Step(deleted, page.foreignCount, page.hasMore, lag));
   }
 }

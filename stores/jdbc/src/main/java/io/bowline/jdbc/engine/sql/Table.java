@@ -13,7 +13,7 @@ import java.sql.Statement;
  * @param script creates it
  */
 public record Table(String name, String columns, Script script) {
-  private static final String WHERE =
+  private static final String SCRIPT_LOCATION_ADVICE =
       ", which lies in the jar of bowline-store-jdbc, or, in development,"
           + " JdbcSchema.of(dataSource).create(). If the table exists, check the database and"
           + " schema of the connection, on PostgreSQL its search_path";
@@ -28,25 +28,26 @@ public record Table(String name, String columns, Script script) {
    *
    * @throws UnreadableTable if not; it names the statements to run, or the rights to grant
    */
-  public void check(Connection connection, Dialect dialect) throws SQLException {
+  public void requireReadable(Connection connection, Dialect dialect) throws SQLException {
     String question = "select " + columns + " from " + name + " where 1 = 0";
     try (Statement statement = connection.createStatement()) {
       statement.executeQuery(question).close();
     } catch (SQLException failure) {
-      if (!String.valueOf(failure.getSQLState()).startsWith("42") || dialect.isUnable(failure)) {
+      if (!String.valueOf(failure.getSQLState()).startsWith("42")
+          || dialect.isUnableToWrite(failure)) {
         throw failure; // the failure is not about the table
       }
-      boolean denied = SqlFailure.isDenied(failure);
+      boolean denied = SqlFailure.isAccessDenied(failure);
       String advice =
           denied
               ? "grant the rights that docs/operation/stores.md lists"
-              : "run the statements of " + script.file(dialect);
+              : "run the statements of " + script.resourceName(dialect);
       String message =
           "Table %s with columns %s cannot be read at %s (%s): %s"
               .formatted(
                   name, columns, RedactedAddress.of(connection), failure.getMessage(), advice);
       throw new UnreadableTable(
-          denied ? message : message + WHERE,
+          denied ? message : message + SCRIPT_LOCATION_ADVICE,
           name,
           advice,
           SqlFailure.isMissingTable(failure),
@@ -56,7 +57,7 @@ public record Table(String name, String columns, Script script) {
 
   /** Whether the table exists, and is not hidden from the account. */
   public boolean isReadable(Transaction transaction) throws SQLException {
-    String question = transaction.dialect().tableIsReadable();
-    return transaction.first(question, row -> row.getBoolean(1), name).orElse(false);
+    String question = transaction.dialect().tableIsReadableQuery();
+    return transaction.queryFirst(question, row -> row.getBoolean(1), name).orElse(false);
   }
 }

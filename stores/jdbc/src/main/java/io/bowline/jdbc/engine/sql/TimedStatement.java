@@ -30,13 +30,14 @@ final class TimedStatement implements InvocationHandler {
   private static final Logger log = LoggerFactory.getLogger(TimedStatement.class);
 
   /** The most requests to cancel that are in progress at once; further ones wait. */
-  private static final int MOST_THREADS = 4;
+  private static final int MAX_THREADS = 4;
 
   /** How long an idle thread is kept, in seconds. */
-  private static final int IDLE_SECONDS = 10;
+  private static final int THREAD_KEEP_ALIVE_SECONDS = 10;
 
   private static final ScheduledExecutorService TIMER =
-      Threads.timer("bowline-statement-timeout", MOST_THREADS, Duration.ofSeconds(IDLE_SECONDS));
+      Threads.newTimer(
+          "bowline-statement-timeout", MAX_THREADS, Duration.ofSeconds(THREAD_KEEP_ALIVE_SECONDS));
 
   /**
    * An empty task that is due before any timeout. The timer's thread is woken for each task that
@@ -46,8 +47,8 @@ final class TimedStatement implements InvocationHandler {
 
   private final Connection connection;
   private final PreparedStatement statement;
-  private final Cancel cancel;
-  private final int seconds;
+  private final Cancel cancelRequest;
+  private final int timeoutSeconds;
 
   /** Asks the server to cancel a running statement, and waits for its answer. */
   interface Cancel {
@@ -55,18 +56,21 @@ final class TimedStatement implements InvocationHandler {
   }
 
   private TimedStatement(
-      Connection connection, PreparedStatement statement, Cancel cancel, int seconds) {
+      Connection connection,
+      PreparedStatement statement,
+      Cancel cancelRequest,
+      int timeoutSeconds) {
     this.connection = connection;
     this.statement = statement;
-    this.cancel = cancel;
-    this.seconds = seconds;
+    this.cancelRequest = cancelRequest;
+    this.timeoutSeconds = timeoutSeconds;
   }
 
   /** The statement, each execution of which fails after this many seconds. */
-  static PreparedStatement of(
+  static PreparedStatement withTimeout(
       Connection connection, Dialect dialect, PreparedStatement statement, int seconds)
       throws SQLException {
-    Optional<Cancel> cancel = dialect.cancel(connection, statement);
+    Optional<Cancel> cancel = dialect.statementCanceller(connection, statement);
     if (cancel.isEmpty()) {
       statement.setQueryTimeout(seconds);
       return statement;
@@ -82,15 +86,15 @@ final class TimedStatement implements InvocationHandler {
   public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
       throws Throwable {
     if (!method.getName().startsWith("execute")) {
-      return called(method, args);
+      return invokeStatement(method, args);
     }
     Timeout timeout = new Timeout();
-    Future<?> scheduled = schedule(timeout, seconds);
+    Future<?> scheduled = schedule(timeout, timeoutSeconds);
     try {
-      return called(method, args);
+      return invokeStatement(method, args);
     } finally {
       scheduled.cancel(false);
-      timeout.end();
+      timeout.disarmOrAwaitCancel();
     }
   }
 
@@ -101,7 +105,7 @@ final class TimedStatement implements InvocationHandler {
     return TIMER.schedule(timeout, seconds, TimeUnit.SECONDS);
   }
 
-  private @Nullable Object called(Method method, @Nullable Object @Nullable [] args)
+  private @Nullable Object invokeStatement(Method method, @Nullable Object @Nullable [] args)
       throws Throwable {
     try {
       return method.invoke(statement, args);
@@ -112,19 +116,19 @@ final class TimedStatement implements InvocationHandler {
 
   /** Cancels one execution of the statement when its time is over. */
   private final class Timeout implements Runnable {
-    private final AtomicBoolean decided = new AtomicBoolean();
-    private final CompletableFuture<Boolean> sent = new CompletableFuture<>();
+    private final AtomicBoolean firedOrDisarmed = new AtomicBoolean();
+    private final CompletableFuture<Boolean> cancelFinished = new CompletableFuture<>();
 
     @Override
     public void run() {
       try {
-        if (decided.compareAndSet(false, true)) {
-          cancel.send();
+        if (firedOrDisarmed.compareAndSet(false, true)) {
+          cancelRequest.send();
         }
       } catch (Exception failure) {
-        log.debug("A statement could not be cancelled after {} s", seconds, failure);
+        log.debug("A statement could not be cancelled after {} s", timeoutSeconds, failure);
       } finally {
-        sent.complete(true);
+        cancelFinished.complete(true);
       }
     }
 
@@ -132,9 +136,9 @@ final class TimedStatement implements InvocationHandler {
      * Disarms the timeout, or waits for its cancel request: a request that is still on its way
      * would cancel the next statement of the connection.
      */
-    void end() throws SQLException {
-      if (!decided.compareAndSet(false, true) && !connection.isClosed()) {
-        sent.join();
+    void disarmOrAwaitCancel() throws SQLException {
+      if (!firedOrDisarmed.compareAndSet(false, true) && !connection.isClosed()) {
+        cancelFinished.join();
       }
     }
   }

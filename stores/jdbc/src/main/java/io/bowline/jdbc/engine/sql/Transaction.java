@@ -23,33 +23,37 @@ public final class Transaction {
 
   private final Connection connection;
   private final Dialect dialect;
-  private final int seconds;
-  private final Dialect.Undo session;
-  private final boolean repeatable;
-  private List<String> deferred;
+  private final int statementTimeoutSeconds;
+  private final Dialect.Undo sessionUndo;
+  private final boolean canRestartFromSettings;
+  private List<String> deferredStatements;
 
   /** The deferred statement whose rows are wanted, if there is one. */
   private @Nullable DeferredQuery deferredQuery;
 
   private record DeferredQuery(String sql, RowConsumer consumer) {}
 
-  /** A transaction whose statements may take {@link Transactions#QUERY_SECONDS}. */
+  /** A transaction whose statements may take {@link Transactions#STATEMENT_TIMEOUT_SECONDS}. */
   public Transaction(Connection connection, Dialect dialect) {
-    this(connection, dialect, Transactions.QUERY_SECONDS);
+    this(connection, dialect, Transactions.STATEMENT_TIMEOUT_SECONDS);
   }
 
   /** A transaction whose statements may take this many seconds. */
-  public Transaction(Connection connection, Dialect dialect, int seconds) {
-    this(connection, dialect, seconds, TransactionSettings.NONE);
+  public Transaction(Connection connection, Dialect dialect, int statementTimeoutSeconds) {
+    this(connection, dialect, statementTimeoutSeconds, TransactionSettings.NONE);
   }
 
-  Transaction(Connection connection, Dialect dialect, int seconds, TransactionSettings settings) {
-    this.session = settings.undo();
-    this.deferred = settings.deferred();
-    this.repeatable = settings.repeatable();
+  Transaction(
+      Connection connection,
+      Dialect dialect,
+      int statementTimeoutSeconds,
+      TransactionSettings settings) {
+    this.sessionUndo = settings.sessionUndo();
+    this.deferredStatements = settings.deferredStatements();
+    this.canRestartFromSettings = settings.canRestartFromSettings();
     this.connection = connection;
     this.dialect = dialect;
-    this.seconds = seconds;
+    this.statementTimeoutSeconds = statementTimeoutSeconds;
   }
 
   /**
@@ -58,17 +62,20 @@ public final class Transaction {
    *
    * @param first settings that are sent with the first statement, ahead of all others
    */
-  public static Transaction managed(
+  public static Transaction joinManaged(
       Connection connection, Dialect dialect, List<String> first, Duration idle)
       throws SQLException {
     Transaction transaction =
         new Transaction(
-            connection, dialect, Transactions.QUERY_SECONDS, dialect.limitIdle(connection, idle));
-    transaction.deferred = joined(first, transaction.deferred);
+            connection,
+            dialect,
+            Transactions.STATEMENT_TIMEOUT_SECONDS,
+            dialect.setIdleTimeout(connection, idle));
+    transaction.deferredStatements = concatLists(first, transaction.deferredStatements);
     return transaction;
   }
 
-  private static List<String> joined(List<String> first, List<String> second) {
+  private static List<String> concatLists(List<String> first, List<String> second) {
     List<String> all = new ArrayList<>(first.size() + second.size());
     all.addAll(first);
     all.addAll(second);
@@ -84,7 +91,7 @@ public final class Transaction {
   }
 
   /** The address of the database, without secrets. */
-  String address() {
+  String redactedAddress() {
     return RedactedAddress.of(connection);
   }
 
@@ -104,59 +111,59 @@ public final class Transaction {
   /** Prepares a statement with the time limit and these first parameters. The caller closes it. */
   public PreparedStatement prepare(String sql, Object... values) throws SQLException {
     applySettings();
-    return limited(connection.prepareStatement(sql), values);
+    return bindAndSetTimeout(connection.prepareStatement(sql), values);
   }
 
   /** Sends the settings of the transaction, unless a statement has taken them along already. */
   public void applySettings() throws SQLException {
-    if (deferredQuery != null && !deferred.isEmpty()) {
+    if (deferredQuery != null && !deferredStatements.isEmpty()) {
       execute("select 1"); // takes the deferred statements along, and reads their results
-    } else if (!deferred.isEmpty()) {
-      Dialect.execute(connection, String.join("; ", deferred));
-      deferred = List.of();
+    } else if (!deferredStatements.isEmpty()) {
+      Dialect.execute(connection, String.join("; ", deferredStatements));
+      deferredStatements = List.of();
     }
   }
 
   private interface Outcome<T> {
-    T of(Statement executed) throws SQLException;
+    T readFrom(Statement executed) throws SQLException;
   }
 
   /** Runs a statement, in one round trip with the settings that are not sent yet. */
-  private <T> T run(String sql, Object[] values, Outcome<T> outcome) throws SQLException {
-    return run(sql, values, false, outcome);
+  private <T> T runStatement(String sql, Object[] values, Outcome<T> outcome) throws SQLException {
+    return runStatement(sql, values, false, outcome);
   }
 
-  private <T> T run(String sql, Object[] values, boolean commit, Outcome<T> outcome)
+  private <T> T runStatement(String sql, Object[] values, boolean commit, Outcome<T> outcome)
       throws SQLException {
-    List<String> settings = deferred;
-    String all = settings.isEmpty() ? sql : String.join("; ", joined(settings, List.of(sql)));
-    deferred = List.of();
+    List<String> settings = deferredStatements;
+    String all = settings.isEmpty() ? sql : String.join("; ", concatLists(settings, List.of(sql)));
+    deferredStatements = List.of();
     try (PreparedStatement statement = prepare(commit ? all + "; commit" : all, values)) {
       if (commit) {
         statement.setFetchSize(0); // the commit would close a cursor
-        deferred = settings;
+        deferredStatements = settings;
       }
       statement.execute();
       for (String setting : settings) {
         if (deferredQuery != null && deferredQuery.sql.equals(setting)) {
-          pass(statement, deferredQuery.consumer);
+          consumeRows(statement, deferredQuery.consumer);
           deferredQuery = null;
         }
         statement.getMoreResults();
       }
-      return outcome.of(statement);
+      return outcome.readFrom(statement);
     }
   }
 
   /** Runs a statement, and returns how many rows it changed. */
   public int update(String sql, Object... values) throws SQLException {
-    return run(sql, values, Statement::getUpdateCount);
+    return runStatement(sql, values, Statement::getUpdateCount);
   }
 
   /** Runs an insert; false if a row with its key exists, which does not end the transaction. */
   public boolean insertIfAbsent(String insert, Object... values) throws SQLException {
     try {
-      return update(dialect.unlessThere(insert), values) > 0;
+      return update(dialect.ignoringDuplicates(insert), values) > 0;
     } catch (SQLException failure) {
       if (dialect.isDuplicate(failure)) {
         return false;
@@ -169,14 +176,14 @@ public final class Transaction {
    * Runs a statement in one batch, once with the parameters of each item, and returns the update
    * counts.
    */
-  public <T> int[] batch(String sql, List<T> items, Function<T, List<?>> values)
+  public <T> int[] executeBatch(String sql, List<T> items, Function<T, List<?>> values)
       throws SQLException {
     if (items.isEmpty()) {
       return new int[0];
     }
     try (PreparedStatement statement = prepare(sql)) {
       for (T item : items) {
-        set(statement, values.apply(item).toArray());
+        bindParameters(statement, values.apply(item).toArray());
         statement.addBatch();
       }
       return statement.executeBatch();
@@ -184,9 +191,10 @@ public final class Transaction {
   }
 
   /** All rows of a query, in a list that the caller may change. */
-  public <T> List<T> list(String query, RowReader<T> reader, Object... values) throws SQLException {
+  public <T> List<T> queryList(String query, RowReader<T> reader, Object... values)
+      throws SQLException {
     List<T> all = new ArrayList<>();
-    forEach(query, row -> all.add(reader.read(row)), values);
+    forEachRow(query, row -> all.add(reader.read(row)), values);
     return all;
   }
 
@@ -196,21 +204,24 @@ public final class Transaction {
   }
 
   /** Passes each row of a query to a consumer. */
-  public void forEach(String query, RowConsumer consumer, Object... values) throws SQLException {
-    run(query, values, executed -> pass(executed, consumer));
+  public void forEachRow(String query, RowConsumer consumer, Object... values) throws SQLException {
+    runStatement(query, values, executed -> consumeRows(executed, consumer));
   }
 
   /**
-   * As {@link #forEach}, for a query that locks nothing and is mostly the only statement. If it is
-   * the first one, it may take the commit along, which saves a round trip. Any later statement then
-   * begins a new transaction with the same settings.
+   * As {@link #forEachRow}, for a query that locks nothing and is mostly the only statement. If it
+   * is the first one, it may take the commit along, which saves a round trip. Any later statement
+   * then begins a new transaction with the same settings.
    */
-  public void poll(String query, RowConsumer consumer, Object... values) throws SQLException {
-    boolean commit = repeatable && !deferred.isEmpty() && dialect.combinesCommit(connection);
-    run(query, values, commit, executed -> pass(executed, consumer));
+  public void pollRows(String query, RowConsumer consumer, Object... values) throws SQLException {
+    boolean commit =
+        canRestartFromSettings
+            && !deferredStatements.isEmpty()
+            && dialect.canCombineCommit(connection);
+    runStatement(query, values, commit, executed -> consumeRows(executed, consumer));
   }
 
-  private static boolean pass(Statement executed, RowConsumer consumer) throws SQLException {
+  private static boolean consumeRows(Statement executed, RowConsumer consumer) throws SQLException {
     try (ResultSet row = executed.getResultSet()) {
       while (row.next()) {
         consumer.accept(row);
@@ -220,20 +231,20 @@ public final class Transaction {
   }
 
   /** The first rows of a query, at most as many as the last value says. */
-  public <T> List<T> limit(String query, RowReader<T> reader, Object... values)
+  public <T> List<T> queryWithLimit(String query, RowReader<T> reader, Object... values)
       throws SQLException {
-    return list(dialect.limit(query), reader, values);
+    return queryList(dialect.withLimit(query), reader, values);
   }
 
   /** The number of rows of a query, counted up to the last value. */
-  public long count(String query, Object... values) throws SQLException {
-    return number("select count(*) from (" + dialect.limit(query) + ") x", values);
+  public long countWithLimit(String query, Object... values) throws SQLException {
+    return queryLong("select count(*) from (" + dialect.withLimit(query) + ") x", values);
   }
 
   /** The first row of a query. */
-  public <T> Optional<T> first(String query, RowReader<T> reader, Object... values)
+  public <T> Optional<T> queryFirst(String query, RowReader<T> reader, Object... values)
       throws SQLException {
-    return run(
+    return runStatement(
         query,
         values,
         executed -> {
@@ -244,39 +255,40 @@ public final class Transaction {
   }
 
   /** The number in the first row and column of a query; 0 without a row, and for SQL's null. */
-  public long number(String query, Object... values) throws SQLException {
-    return first(query, row -> row.getLong(1), values).orElse(0L);
+  public long queryLong(String query, Object... values) throws SQLException {
+    return queryFirst(query, row -> row.getLong(1), values).orElse(0L);
   }
 
   /** Runs a statement for its effect, such as a query for the locks that it takes. */
   public void execute(String sql, Object... values) throws SQLException {
-    run(sql, values, executed -> true);
+    runStatement(sql, values, executed -> true);
   }
 
-  /** The statement as {@link Dialect#onLatestRows} completes it. */
-  public String onLatestRows(String sql) {
-    return dialect.onLatestRows(sql, seconds);
+  /** The statement as {@link Dialect#withoutSnapshotCheck} completes it. */
+  public String withoutSnapshotCheck(String sql) {
+    return dialect.withoutSnapshotCheck(sql, statementTimeoutSeconds);
   }
 
   /** A query that locks its rows, and leaves out those that another transaction has locked. */
-  public String skippingLocked(String query) throws SQLException {
-    return query + (dialect.skipsLocked(metaData()) ? " for update skip locked" : " for update");
+  public String forUpdateSkipLocked(String query) throws SQLException {
+    return query
+        + (dialect.supportsSkipLocked(metaData()) ? " for update skip locked" : " for update");
   }
 
   /** A parameter that is an array of texts, one for each item. */
-  <T> Array texts(List<T> items, Function<T, String> text) throws SQLException {
+  <T> Array toTextArray(List<T> items, Function<T, String> text) throws SQLException {
     return connection.createArrayOf("text", items.stream().map(text).toArray(String[]::new));
   }
 
   /** Prepares an insert that returns generated keys. The caller closes it. */
   public PreparedStatement prepareForKeys(String sql) throws SQLException {
     applySettings();
-    return limited(connection.prepareStatement(sql, Statement.RETURN_GENERATED_KEYS));
+    return bindAndSetTimeout(connection.prepareStatement(sql, Statement.RETURN_GENERATED_KEYS));
   }
 
   /** The database's time in milliseconds since 1970: not before the transaction began. */
-  public long now() throws SQLException {
-    return first("select " + dialect.millis(), row -> row.getLong(1))
+  public long queryNowMillis() throws SQLException {
+    return queryFirst("select " + dialect.nowMillisSql(), row -> row.getLong(1))
         .orElseThrow(() -> new IllegalStateException("The database returned no time"));
   }
 
@@ -284,8 +296,8 @@ public final class Transaction {
    * Has the commit wait for the disk, where the database could be set not to: numbers that ids are
    * generated from must survive a crash.
    */
-  public void commitToDisk() throws SQLException {
-    Optional<String> set = dialect.commitToDisk();
+  public void requireDurableCommit() throws SQLException {
+    Optional<String> set = dialect.durableCommitSql();
     if (set.isPresent()) {
       addSetting(set.get());
     }
@@ -296,11 +308,11 @@ public final class Transaction {
    * that the driver knows without asking. The result is {@link Dialect.Flag#evidence}.
    */
   public TransactionCheck.Evidence raiseFlag() throws SQLException {
-    Optional<Dialect.Flag> flag = dialect.flag(connection);
+    Optional<Dialect.Flag> flag = dialect.availableFlag(connection);
     if (flag.isEmpty()) {
       return TransactionCheck.Evidence.NONE;
     }
-    addSetting(flag.get().raise());
+    addSetting(flag.get().raiseSql());
     return flag.get().evidence();
   }
 
@@ -308,8 +320,8 @@ public final class Transaction {
    * Makes this transaction use indexes whatever the statistics say. That is for tables that are
    * almost empty for long, and then fill within moments.
    */
-  public void useIndexes() throws SQLException {
-    Optional<String> set = dialect.useIndexes();
+  public void forceIndexes() throws SQLException {
+    Optional<String> set = dialect.forceIndexesSql();
     if (set.isPresent()) {
       addSetting(set.get());
     }
@@ -320,7 +332,7 @@ public final class Transaction {
    * saves a round trip.
    */
   private void addSetting(String sql) throws SQLException {
-    if (deferred.isEmpty()) {
+    if (deferredStatements.isEmpty()) {
       execute(sql);
     } else {
       sendWithNext(sql);
@@ -329,8 +341,8 @@ public final class Transaction {
 
   /** Runs a statement ahead of the next one, in the same round trip if the driver can do that. */
   public void sendWithNext(String sql) throws SQLException {
-    if (dialect.combinesQueries(connection)) {
-      deferred = joined(deferred, List.of(sql));
+    if (dialect.canCombineQueries(connection)) {
+      deferredStatements = concatLists(deferredStatements, List.of(sql));
     } else {
       execute(sql);
     }
@@ -338,27 +350,27 @@ public final class Transaction {
 
   /** As {@link #sendWithNext}, for one query whose rows are wanted. */
   public void queryWithNext(String query, RowConsumer consumer) throws SQLException {
-    if (dialect.combinesQueries(connection)) {
-      deferred = joined(deferred, List.of(query));
+    if (dialect.canCombineQueries(connection)) {
+      deferredStatements = concatLists(deferredStatements, List.of(query));
       deferredQuery = new DeferredQuery(query, consumer);
     } else {
-      forEach(query, consumer);
+      forEachRow(query, consumer);
     }
   }
 
   /** Restores the settings of the session. If that fails, nobody may use the connection again. */
   public void restoreSession() {
     try {
-      session.close();
+      sessionUndo.close();
     } catch (SQLException | RuntimeException failure) {
       log.debug("The settings of a session could not be restored, so it is ended", failure);
       Transactions.abort(connection);
     }
   }
 
-  private void set(PreparedStatement statement, Object[] values) throws SQLException {
+  private void bindParameters(PreparedStatement statement, Object[] values) throws SQLException {
     for (int i = 0; i < values.length; i++) {
-      statement.setObject(i + 1, dialect.parameter(values[i]));
+      statement.setObject(i + 1, dialect.toDriverValue(values[i]));
     }
   }
 
@@ -366,11 +378,11 @@ public final class Transaction {
    * Sets the parameters before it adds the timeout, since each call on a timed statement is
    * reflective.
    */
-  private PreparedStatement limited(PreparedStatement statement, Object... values)
+  private PreparedStatement bindAndSetTimeout(PreparedStatement statement, Object... values)
       throws SQLException {
     try {
-      set(statement, values);
-      return TimedStatement.of(connection, dialect, statement, seconds);
+      bindParameters(statement, values);
+      return TimedStatement.withTimeout(connection, dialect, statement, statementTimeoutSeconds);
     } catch (SQLException e) {
       statement.close();
       throw e;

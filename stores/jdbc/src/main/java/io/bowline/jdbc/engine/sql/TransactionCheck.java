@@ -16,21 +16,21 @@ import org.jspecify.annotations.Nullable;
  * a mark that is set before the doubt can arise. For the thread of the transaction.
  */
 public final class TransactionCheck {
-  private static final String ADVICE =
+  private static final String CAUGHT_FAILURE_ADVICE =
       ". Nothing more is committed. Let the exception propagate, or avoid it (insert … on conflict"
           + " do nothing; on duplicate key update; merge), or set a savepoint before the statement"
           + " and roll back to it. No savepoint survives a deadlock, except on PostgreSQL";
 
   /** The SQL state of a transaction that was rolled back for an unknown reason. */
-  private static final String ROLLED_BACK = "40000";
+  private static final String ROLLED_BACK_STATE = "40000";
 
   private final Connection connection;
   private final Dialect dialect;
   private final @Nullable String markName;
   private @Nullable Evidence evidence;
-  private boolean inDoubt;
-  private @Nullable SQLException failure;
-  private @Nullable SQLException fatal;
+  private boolean needsEvidence;
+  private @Nullable SQLException observedFailure;
+  private @Nullable SQLException fatalFailure;
   private boolean savepointSinceFatal;
 
   /** Something in the database that disappears if the transaction is rolled back. */
@@ -59,7 +59,8 @@ public final class TransactionCheck {
   }
 
   /** Creates the check for a transaction that has written a row before the user code runs. */
-  public static TransactionCheck byRow(Connection connection, Dialect dialect, Evidence row) {
+  public static TransactionCheck withRowEvidence(
+      Connection connection, Dialect dialect, Evidence row) {
     return new TransactionCheck(connection, dialect, null, row);
   }
 
@@ -68,26 +69,27 @@ public final class TransactionCheck {
    *
    * @param name an SQL identifier that no enclosing check of this transaction uses
    */
-  public static TransactionCheck byMark(Connection connection, Dialect dialect, String name) {
+  public static TransactionCheck withMarkEvidence(
+      Connection connection, Dialect dialect, String name) {
     return new TransactionCheck(connection, dialect, name, null);
   }
 
   /** From now on the user code can reach the connection without being observed. */
-  public void unobserved() throws SQLException {
-    mark();
-    inDoubt = true;
+  public void beforeUnobservedAccess() throws SQLException {
+    markIfNoEvidence();
+    needsEvidence = true;
   }
 
   /**
    * A procedure may catch a failure and roll back. Only a row can distinguish that from its commit.
    */
   void beforeProcedure() {
-    inDoubt |= markName == null && !dialect.failureEndsTransaction();
+    needsEvidence |= markName == null && !dialect.failureEndsTransaction();
   }
 
   void beforeBatch() throws SQLException {
     if (dialect.hidesFailuresInBatch()) {
-      mark();
+      markIfNoEvidence();
     }
   }
 
@@ -98,50 +100,50 @@ public final class TransactionCheck {
   void beforeSavepoint() throws SQLException {
     savepointSinceFatal = true;
     if (!dialect.failureEndsTransaction()) {
-      mark();
+      markIfNoEvidence();
     }
   }
 
-  private void mark() throws SQLException {
+  private void markIfNoEvidence() throws SQLException {
     if (evidence == null && markName != null) {
-      evidence = dialect.mark(connection, markName);
+      evidence = dialect.markTransaction(connection, markName);
     }
   }
 
   /** A savepoint from before a failure exists only if the transaction survived that failure. */
-  void rolledBackToSavepoint() {
-    failure = null;
+  void onRollbackToSavepoint() {
+    observedFailure = null;
     if (!savepointSinceFatal) {
-      fatal = null;
+      fatalFailure = null;
     }
   }
 
   /** The user code ended the transaction deliberately, so the next one is checked instead. */
-  void restart() {
+  void resetForNextTransaction() {
     evidence = null;
-    inDoubt = false;
-    failure = null;
-    fatal = null;
+    needsEvidence = false;
+    observedFailure = null;
+    fatalFailure = null;
   }
 
   /** A call of the user code failed. */
-  void failed(SQLException thrown) {
-    if (failure == null || !dialect.failureEndsTransaction()) {
-      failure = thrown;
+  void onCallFailed(SQLException thrown) {
+    if (observedFailure == null || !dialect.failureEndsTransaction()) {
+      observedFailure = thrown;
     }
-    inDoubt |= !dialect.failureEndsTransaction();
-    for (SQLException one : SqlFailure.chain(thrown)) {
-      SqlFailure kind = SqlFailure.of(dialect, one);
-      if (fatal == null && (kind == SqlFailure.LOST || kind == SqlFailure.BROKEN)) {
-        fatal = one;
+    needsEvidence |= !dialect.failureEndsTransaction();
+    for (SQLException one : SqlFailure.chainedFailures(thrown)) {
+      SqlFailure kind = SqlFailure.classify(dialect, one);
+      if (fatalFailure == null && (kind == SqlFailure.LOST || kind == SqlFailure.BROKEN)) {
+        fatalFailure = one;
         savepointSinceFatal = false;
       }
     }
   }
 
   /** The observed failure after which the transaction must be repeated; null if there is none. */
-  public @Nullable SQLException fatal() {
-    return fatal;
+  public @Nullable SQLException fatalFailure() {
+    return fatalFailure;
   }
 
   /**
@@ -150,36 +152,36 @@ public final class TransactionCheck {
    * @throws Ended if the transaction ended for a reason that was not observed
    * @throws SQLException with the state of the caught failure, if a repetition may avoid that
    */
-  public void verify() throws SQLException {
+  public void verifyIntact() throws SQLException {
     verifyNotAborted();
-    if (inDoubt && evidence != null && !evidence.exists()) {
-      throw new Ended(failure);
+    if (needsEvidence && evidence != null && !evidence.exists()) {
+      throw new Ended(observedFailure);
     }
   }
 
-  /** The part of {@link #verify} that asks for no evidence, and so may be repeated. */
+  /** The part of {@link #verifyIntact} that asks for no evidence, and so may be repeated. */
   public void verifyNotAborted() throws SQLException {
-    if (fatal != null) {
-      throw aborted(fatal);
+    if (fatalFailure != null) {
+      throw abortedTransactionError(fatalFailure);
     }
     if (dialect.isAborted(connection)) {
-      throw aborted(failure);
+      throw abortedTransactionError(observedFailure);
     }
   }
 
-  private SQLException aborted(@Nullable SQLException cause) {
+  private SQLException abortedTransactionError(@Nullable SQLException cause) {
     String message =
         "A statement failed and aborted the transaction, but the code that runs in it caught the"
             + " exception and continued"
-            + ADVICE
-            + quoted(cause);
-    return cause == null || SqlFailure.of(dialect, cause) == SqlFailure.OTHER
-        ? new SQLTransactionRollbackException(message, ROLLED_BACK, cause)
+            + CAUGHT_FAILURE_ADVICE
+            + describeCause(cause);
+    return cause == null || SqlFailure.classify(dialect, cause) == SqlFailure.OTHER
+        ? new SQLTransactionRollbackException(message, ROLLED_BACK_STATE, cause)
         : new SQLTransactionRollbackException(
             message, cause.getSQLState(), cause.getErrorCode(), cause);
   }
 
-  private static String quoted(@Nullable SQLException cause) {
+  private static String describeCause(@Nullable SQLException cause) {
     return cause == null ? "" : ". The database said: " + cause.getMessage();
   }
 
@@ -191,9 +193,9 @@ public final class TransactionCheck {
       super(
           "The transaction ended while code was running in it, and that code continued: it caught a"
               + " deadlock, or ended the transaction itself"
-              + ADVICE
-              + quoted(cause),
-          ROLLED_BACK,
+              + CAUGHT_FAILURE_ADVICE
+              + describeCause(cause),
+          ROLLED_BACK_STATE,
           cause);
     }
   }

@@ -6,27 +6,28 @@ import java.util.List;
 /**
  * What remains to be done after a dialect was asked for an isolation level or an idle limit.
  *
- * @param deferred statements that are sent together with the first statement of the transaction, so
- *     that they cost no round trip
- * @param undo restores what the database can only set for a whole session
- * @param repeatable whether the transaction is Bowline's own, and the deferred statements are all
- *     that another one like it needs
+ * @param deferredStatements statements that are sent together with the first statement of the
+ *     transaction, so that they cost no round trip
+ * @param sessionUndo restores what the database can only set for a whole session
+ * @param canRestartFromSettings whether the transaction is Bowline's own, and the deferred
+ *     statements are all that another one like it needs
  */
-record TransactionSettings(List<String> deferred, Dialect.Undo undo, boolean repeatable) {
+record TransactionSettings(
+    List<String> deferredStatements, Dialect.Undo sessionUndo, boolean canRestartFromSettings) {
   static final TransactionSettings NONE = new TransactionSettings(List.of(), () -> {}, false);
 
   /** All settings of a transaction of Bowline's own; they end with it. */
-  static TransactionSettings complete(String... statements) {
+  static TransactionSettings ofOwnTransaction(String... statements) {
     return new TransactionSettings(List.of(statements), () -> {}, true);
   }
 
   /** Settings that end with the transaction. */
-  static TransactionSettings local(String... statements) {
+  static TransactionSettings transactionScoped(String... statements) {
     return new TransactionSettings(List.of(statements), () -> {}, false);
   }
 
   /** Settings that are in force, and stay until they are undone. */
-  static TransactionSettings ofSession(Dialect.Undo undo) {
+  static TransactionSettings sessionScoped(Dialect.Undo undo) {
     return new TransactionSettings(List.of(), undo, false);
   }
 }

@@ -19,90 +19,91 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs work in separate transactions: takes a connection, sets READ COMMITTED, commits or rolls
  * back, and returns the connection with its former settings. A transaction that lost against
- * another one, or whose connection broke before the commit, is repeated, at most {@value #ATTEMPTS}
- * times in total. So is one on a read-only server; its connection is discarded, since another
- * server may have the address by now. A statement may take {@value #QUERY_SECONDS} s, and the
- * network may be silent for {@value #NETWORK_SECONDS} s. The database ends the transaction of a
- * silent client: see {@link TimeLimits}. The data source itself limits how long getting a
- * connection takes. Thread-safe.
+ * another one, or whose connection broke before the commit, is repeated, at most {@value
+ * #MAX_ATTEMPTS} times in total. So is one on a read-only server; its connection is discarded,
+ * since another server may have the address by now. A statement may take {@value
+ * #STATEMENT_TIMEOUT_SECONDS} s, and the network may be silent for {@value
+ * #NETWORK_TIMEOUT_SECONDS} s. The database ends the transaction of a silent client: see {@link
+ * TimeLimits}. The data source itself limits how long getting a connection takes. Thread-safe.
  */
 public final class Transactions {
   private static final Logger log = LoggerFactory.getLogger(Transactions.class);
 
   /** How long a statement may take, in seconds. */
-  public static final int QUERY_SECONDS = 5;
+  public static final int STATEMENT_TIMEOUT_SECONDS = 5;
 
   /**
    * How long the network may be silent, in seconds. Longer than a statement may take, so that a
    * slow statement fails with its own error.
    */
-  public static final int NETWORK_SECONDS = 7;
+  public static final int NETWORK_TIMEOUT_SECONDS = 7;
 
   /** The most attempts of a transaction. */
-  public static final int ATTEMPTS = 5;
+  public static final int MAX_ATTEMPTS = 5;
 
   /** How long after the first attempt another one may begin: 5 s. */
-  public static final Duration AGAIN_WITHIN = Duration.ofSeconds(5);
+  public static final Duration RETRY_WINDOW = Duration.ofSeconds(5);
 
   /**
    * The shortest time between discarding two connections, so that a pool is not emptied at once.
    */
-  private static final long DISCARDED_APART = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long MIN_DISCARD_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  private final DataSource source;
+  private final DataSource dataSource;
   private final List<Table> tables;
-  private final AtomicLong discardAt = new AtomicLong(System.nanoTime());
-  private volatile @Nullable Dialect checked;
+  private final AtomicLong nextDiscardNanos = new AtomicLong(System.nanoTime());
+  private volatile @Nullable Dialect checkedDialect;
   private volatile List<String> risks = List.of();
-  private volatile @Nullable Kind kind;
+  private volatile @Nullable Kind databaseKind;
 
   /**
    * Properties of a database that never change.
    *
-   * @param isolation the default level of its connections
+   * @param defaultIsolation the default level of its connections
    */
-  public record Kind(Dialect dialect, int isolation, String place) {}
+  public record Kind(Dialect dialect, int defaultIsolation, String redactedAddress) {}
 
   /** The work of one transaction, which may be repeated. */
   public interface Work<T> {
-    T in(Transaction transaction) throws SQLException;
+    T runIn(Transaction transaction) throws SQLException;
   }
 
   /** Transactions that use these tables, whose existence is checked before the first one. */
-  public Transactions(DataSource source, Table... tables) {
-    this.source = CallersTransaction.bypassed(source);
+  public Transactions(DataSource dataSource, Table... tables) {
+    this.dataSource = CallersTransaction.unwrapSpringProxy(dataSource);
     this.tables = List.of(tables);
   }
 
   /**
    * Runs work and commits it.
    *
-   * @param what the operation, for error messages: {@code "Saving lane 3"}
+   * @param operation the operation, for error messages: {@code "Saving lane 3"}
    * @throws JdbcStoreException if it failed, or its result is unknown
    * @throws IllegalStateException if a table is missing, naming the statements to run; if a setting
    *     is unsafe; or if the data source returned the connection of another transaction
    * @throws IllegalArgumentException if the database is not supported
    */
-  public <T> T run(String what, Work<T> work) {
-    return run(what, AGAIN_WITHIN, work);
+  public <T> T run(String operation, Work<T> work) {
+    return run(operation, RETRY_WINDOW, work);
   }
 
   /**
    * Runs work and commits it, with a time limit: no attempt begins later, and each statement may
-   * take that long, but at least 1 s and at most {@value #QUERY_SECONDS} s.
+   * take that long, but at least 1 s and at most {@value #STATEMENT_TIMEOUT_SECONDS} s.
    */
   public <T> T run(String what, Duration longest, Work<T> work) {
     long begun = System.nanoTime();
-    Duration within = longest.compareTo(AGAIN_WITHIN) < 0 ? longest : AGAIN_WITHIN;
-    int seconds = (int) Math.max(1, Math.min(QUERY_SECONDS, within.plusMillis(999).toSeconds()));
+    Duration within = longest.compareTo(RETRY_WINDOW) < 0 ? longest : RETRY_WINDOW;
+    int seconds =
+        (int) Math.max(1, Math.min(STATEMENT_TIMEOUT_SECONDS, within.plusMillis(999).toSeconds()));
     for (int attempt = 1; ; attempt++) {
-      Connection connection = connection(what);
+      Connection connection = openConnectionFor(what);
       long connected = System.nanoTime();
       try {
-        return once(connection, what, seconds, work);
+        return runAttempt(connection, what, seconds, work);
       } catch (SQLException failure) {
-        boolean last = attempt == ATTEMPTS || System.nanoTime() - begun > within.toNanos();
-        Kind known = kind;
+        boolean last = attempt == MAX_ATTEMPTS || System.nanoTime() - begun > within.toNanos();
+        Kind known = databaseKind;
         if (last || !isRetryable(failure, known)) {
           boolean late =
               known != null && LockWait.isTimeout(known.dialect, failure, connected, seconds);
@@ -110,11 +111,11 @@ public final class Transactions {
               "%s at %s failed, attempt %d of at most %d: %s%s"
                   .formatted(
                       what,
-                      place(known),
+                      describeDatabase(known),
                       attempt,
-                      ATTEMPTS,
+                      MAX_ATTEMPTS,
                       late ? timeoutHint(seconds) : "",
-                      describe(failure)),
+                      describeFailure(failure)),
               failure,
               false);
         }
@@ -124,17 +125,17 @@ public final class Transactions {
   }
 
   /** A connection of the data source, not of a transaction of the caller. */
-  public Connection connection() throws SQLException {
-    return source.getConnection();
+  public Connection openConnection() throws SQLException {
+    return dataSource.getConnection();
   }
 
-  private Connection connection(String what) {
+  private Connection openConnectionFor(String operation) {
     try {
-      return connection();
+      return openConnection();
     } catch (SQLException failure) {
       throw new JdbcStoreException(
           "%s failed: the data source returned no connection to %s: %s"
-              .formatted(what, place(kind), describe(failure)),
+              .formatted(operation, describeDatabase(databaseKind), describeFailure(failure)),
           failure,
           false);
     }
@@ -144,7 +145,7 @@ public final class Transactions {
   private static boolean isRetryable(SQLException failure, @Nullable Kind known) {
     return known == null
         ? Dialects.all().stream().anyMatch(dialect -> dialect.needsNewConnection(failure))
-        : known.dialect.again(failure) || known.dialect.needsNewConnection(failure);
+        : known.dialect.isRetryable(failure) || known.dialect.needsNewConnection(failure);
   }
 
   private static String timeoutHint(int seconds) {
@@ -153,30 +154,30 @@ public final class Transactions {
         + " s, and may have waited for a row that another open transaction has locked: ";
   }
 
-  private static String place(@Nullable Kind known) {
-    return known == null ? "the database" : known.place;
+  private static String describeDatabase(@Nullable Kind known) {
+    return known == null ? "the database" : known.redactedAddress;
   }
 
-  private static String describe(SQLException failure) {
+  private static String describeFailure(SQLException failure) {
     return failure.getMessage()
         + " (SQLState "
         + failure.getSQLState()
         + ")"
-        + SqlFailure.remedy(failure);
+        + SqlFailure.adviceFor(failure);
   }
 
-  private <T> T once(Connection connection, String what, int seconds, Work<T> work)
+  private <T> T runAttempt(Connection connection, String what, int seconds, Work<T> work)
       throws SQLException {
-    BorrowedConnection borrowed = lend(connection, TimeLimits.ofStore(seconds));
+    BorrowedConnection borrowed = beginOn(connection, TimeLimits.ofStore(seconds));
     try {
-      T result = work.in(borrowed.transaction());
+      T result = work.runIn(borrowed.transaction());
       commit(borrowed, what);
       return result;
     } catch (Throwable failure) {
-      undo(borrowed, failure);
+      rollBackAfterFailure(borrowed, failure);
       throw failure;
     } finally {
-      borrowed.giveBack();
+      borrowed.restoreAndClose();
     }
   }
 
@@ -188,12 +189,12 @@ public final class Transactions {
     try {
       borrowed.connection().commit();
     } catch (SQLException failure) {
-      if (borrowed.dialect().again(failure)) {
+      if (borrowed.dialect().isRetryable(failure)) {
         throw failure;
       }
       throw new JdbcStoreException(
           "%s at %s: the result of the commit is unknown, so it may have succeeded: %s"
-              .formatted(what, place(kind), describe(failure)),
+              .formatted(what, describeDatabase(databaseKind), describeFailure(failure)),
           failure,
           true);
     }
@@ -203,29 +204,29 @@ public final class Transactions {
    * Rolls back. A connection to a server that can only read is discarded, since a pool would keep
    * it permanently, though another server may have taken over the address.
    */
-  public void undo(BorrowedConnection borrowed, Throwable failure) {
+  public void rollBackAfterFailure(BorrowedConnection borrowed, Throwable failure) {
     rollBack(borrowed.connection(), failure);
-    if (isReadOnly(borrowed.dialect(), failure) && mayDiscard()) {
-      discard(borrowed.connection(), failure);
+    if (isReadOnly(borrowed.dialect(), failure) && tryAcquireDiscardPermit()) {
+      abortAndClose(borrowed.connection(), failure);
     }
   }
 
   /** Discards the connection of a read-only server after a manager has rolled back. */
-  public void undo(
+  public void discardIfReadOnly(
       ManagedTransactions manager, Connection connection, Dialect dialect, Throwable failure) {
-    if (isReadOnly(dialect, failure) && mayDiscard()) {
+    if (isReadOnly(dialect, failure) && tryAcquireDiscardPermit()) {
       manager.afterRollback(() -> abort(connection));
     }
   }
 
   private static boolean isReadOnly(Dialect dialect, Throwable failure) {
-    return SqlFailure.in(failure).filter(dialect::isReadOnly).isPresent();
+    return SqlFailure.findSqlException(failure).filter(dialect::isReadOnly).isPresent();
   }
 
-  private boolean mayDiscard() {
+  private boolean tryAcquireDiscardPermit() {
     long now = System.nanoTime();
-    long at = discardAt.get();
-    return now - at >= 0 && discardAt.compareAndSet(at, now + DISCARDED_APART);
+    long at = nextDiscardNanos.get();
+    return now - at >= 0 && nextDiscardNanos.compareAndSet(at, now + MIN_DISCARD_INTERVAL_NANOS);
   }
 
   /**
@@ -237,14 +238,14 @@ public final class Transactions {
       connection.rollback();
     } catch (SQLException | RuntimeException alsoFailed) {
       failure.addSuppressed(alsoFailed);
-      discard(connection, failure);
+      abortAndClose(connection, failure);
     }
   }
 
   /** Aborts the connection, and closes it, since not all drivers support aborting. */
-  private static void discard(Connection connection, Throwable failure) {
+  private static void abortAndClose(Connection connection, Throwable failure) {
     abort(connection);
-    close(connection, failure);
+    closeAfterFailure(connection, failure);
   }
 
   static void abort(Connection connection) {
@@ -259,7 +260,7 @@ public final class Transactions {
     }
   }
 
-  public static void close(Connection connection, Throwable failure) {
+  public static void closeAfterFailure(Connection connection, Throwable failure) {
     try {
       connection.close();
     } catch (SQLException | RuntimeException alsoFailed) {
@@ -268,49 +269,50 @@ public final class Transactions {
   }
 
   /** The properties of the database, read from this connection unless they are known. */
-  public Kind kind(Connection connection) throws SQLException {
-    Kind known = kind;
+  public Kind detectDatabaseKind(Connection connection) throws SQLException {
+    Kind known = databaseKind;
     if (known == null) {
       int isolation = connection.getTransactionIsolation();
-      Dialect dialect = dialect(connection);
-      Optional<String> against = dialect.againstReadCommitted(connection);
+      Dialect dialect = detectDialect(connection);
+      Optional<String> against = dialect.findReadCommittedObstacle(connection);
       if (against.isPresent()) {
-        throw UnsafeDatabase.refusal(connection, List.of(against.get()));
+        throw UnsafeDatabase.refusalError(connection, List.of(against.get()));
       }
       known = new Kind(dialect, isolation, RedactedAddress.of(connection));
-      kind = known;
+      databaseKind = known;
     }
     return known;
   }
 
   /** The properties of the database, if they are known already. */
-  public @Nullable Kind kind() {
-    return kind;
+  public @Nullable Kind cachedDatabaseKind() {
+    return databaseKind;
   }
 
   /** Begins a transaction on a connection of the data source; closes it if that fails. */
-  public BorrowedConnection lend(Connection connection, TimeLimits limits) throws SQLException {
+  public BorrowedConnection beginOn(Connection connection, TimeLimits limits) throws SQLException {
     try {
-      Kind known = kind;
+      Kind known = databaseKind;
       return known == null
-          ? BorrowedConnection.of(
+          ? BorrowedConnection.beginReadCommitted(
               connection,
               Dialects.of(connection.getMetaData()),
               limits,
-              () -> inspect(connection).isolation)
-          : BorrowedConnection.of(connection, known.dialect, limits, known::isolation);
+              () -> inspectDatabase(connection).defaultIsolation)
+          : BorrowedConnection.beginReadCommitted(
+              connection, known.dialect, limits, known::defaultIsolation);
     } catch (Throwable failure) {
-      close(connection, failure);
+      closeAfterFailure(connection, failure);
       throw failure;
     }
   }
 
   /** Reads the properties of the database and checks the tables. */
-  private Kind inspect(Connection connection) throws SQLException {
+  private Kind inspectDatabase(Connection connection) throws SQLException {
     boolean autoCommit = connection.getAutoCommit();
     connection.setAutoCommit(true); // a transaction would keep the tables locked without a limit
     try {
-      return kind(connection);
+      return detectDatabaseKind(connection);
     } finally {
       if (!connection.isClosed()) {
         connection.setAutoCommit(autoCommit);
@@ -322,16 +324,18 @@ public final class Transactions {
    * The dialect of the database, read from a connection in a transaction of the caller. The first
    * call checks the tables and the settings.
    */
-  public Dialect dialect(Connection connection) throws SQLException {
-    Dialect known = checked;
+  public Dialect detectDialect(Connection connection) throws SQLException {
+    Dialect known = checkedDialect;
     if (known == null) {
       Middleware.requireSupported(connection);
       known = Dialects.of(connection.getMetaData()).forSession(connection);
-      risks = UnsafeDatabase.check(connection, known, tables.stream().map(Table::name).toList());
+      risks =
+          UnsafeDatabase.checkSettings(
+              connection, known, tables.stream().map(Table::name).toList());
       for (Table table : tables) {
-        table.check(connection, known);
+        table.requireReadable(connection, known);
       }
-      checked = known;
+      checkedDialect = known;
     }
     return known;
   }

@@ -15,7 +15,7 @@ public final class UnsafeDatabase extends IllegalStateException {
   private static final Logger log = LoggerFactory.getLogger(UnsafeDatabase.class);
 
   /** All stores share the limit on warnings, since a service opens many stores in one database. */
-  private static final OncePerMinute WARNINGS = new OncePerMinute();
+  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
 
   private UnsafeDatabase(String message) {
     super(message);
@@ -27,23 +27,24 @@ public final class UnsafeDatabase extends IllegalStateException {
    * @return the risks that health reports
    * @throws UnsafeDatabase naming what all of Bowline's tables need, so that one repair is enough
    */
-  public static List<String> check(Connection connection, Dialect dialect, List<String> tables)
-      throws SQLException {
+  public static List<String> checkSettings(
+      Connection connection, Dialect dialect, List<String> tables) throws SQLException {
     if (tables.isEmpty()) {
       return List.of();
     }
-    List<Hazard> all = dialect.hazards(connection);
+    List<Hazard> all = dialect.findHazards(connection);
     List<Hazard> own = all.stream().filter(hazard -> hazard.affectsAny(tables)).toList();
-    if (own.stream().anyMatch(Hazard::fatal)) {
-      throw refusal(connection, all.stream().filter(Hazard::fatal).map(Hazard::text).toList());
+    if (own.stream().anyMatch(Hazard::isFatal)) {
+      throw refusalError(
+          connection, all.stream().filter(Hazard::isFatal).map(Hazard::description).toList());
     }
     List<String> risks = new ArrayList<>();
     for (Hazard risk : own) {
       String verdict = risk.severity() == Hazard.Severity.LIMIT ? "has a limit" : "is a risk";
       String text =
           "The database at %s %s: %s"
-              .formatted(RedactedAddress.of(connection), verdict, risk.text());
-      if (WARNINGS.allows(text)) {
+              .formatted(RedactedAddress.of(connection), verdict, risk.description());
+      if (WARNING_LIMITER.allows(text)) {
         log.warn("{}", text);
       }
       if (risk.severity() == Hazard.Severity.RISK) {
@@ -53,7 +54,7 @@ public final class UnsafeDatabase extends IllegalStateException {
     return List.copyOf(risks);
   }
 
-  public static UnsafeDatabase refusal(Connection connection, List<String> reasons)
+  public static UnsafeDatabase refusalError(Connection connection, List<String> reasons)
       throws SQLException {
     return new UnsafeDatabase(
         "The database at %s is refused: %s"

@@ -25,19 +25,22 @@ public final class MissingTables {
    *
    * @throws RuntimeException if the database cannot answer, as during an outage
    */
-  public Map<String, String> among(Collection<String> tables) {
+  public Map<String, String> findWithScripts(Collection<String> tables) {
     Map<String, String> missing = new TreeMap<>();
     for (String table : tables) {
       try {
         transactions.run(
-            "Finding " + table, t -> t.number("select 1 from " + table + " where 1 = 0"));
+            "Finding " + table, t -> t.queryLong("select 1 from " + table + " where 1 = 0"));
       } catch (JdbcStoreException failure) {
-        if (SqlFailure.in(failure).filter(SqlFailure::isMissingTable).isEmpty()) {
+        if (SqlFailure.findSqlException(failure).filter(SqlFailure::isMissingTable).isEmpty()) {
           throw failure;
         }
         Script script =
             table.equals(OutboxTables.SCHEDULED.name()) ? Script.SCHEDULED : Script.SCHEMA;
-        missing.put(table, script.file(Objects.requireNonNull(transactions.kind()).dialect()));
+        missing.put(
+            table,
+            script.resourceName(
+                Objects.requireNonNull(transactions.cachedDatabaseKind()).dialect()));
       }
     }
     return missing;

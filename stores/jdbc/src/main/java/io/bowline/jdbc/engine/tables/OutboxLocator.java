@@ -51,7 +51,7 @@ final class OutboxLocator {
   /** Finds out whether {@code USE} could lead to another table. For a background transaction. */
   void countReachableTables(Transaction transaction) throws SQLException {
     if (isMysql(transaction) && !driverTracksSelection(transaction.databaseAddress())) {
-      reachesSeveralTables = transaction.number(MYSQL_TABLE_COUNT) > 1;
+      reachesSeveralTables = transaction.queryLong(MYSQL_TABLE_COUNT) > 1;
     }
   }
 
@@ -75,7 +75,7 @@ final class OutboxLocator {
     nextDriverCheckNanos = System.nanoTime() + DRIVER_CHECK_NANOS;
     String selected =
         transaction
-            .first("select database()", row -> String.valueOf(row.getString(1)))
+            .queryFirst("select database()", row -> String.valueOf(row.getString(1)))
             .orElseThrow();
     if (selected.equalsIgnoreCase(ofDriver.catalog())) {
       return ofDriver;

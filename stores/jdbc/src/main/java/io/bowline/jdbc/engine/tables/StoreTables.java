@@ -29,56 +29,63 @@ import javax.sql.DataSource;
  * may take 10 min. Tables that are missing or not readable are left out.
  */
 public final class StoreTables {
-  private static final TimeLimits LIMITS =
+  private static final TimeLimits TIME_LIMITS =
       new TimeLimits(600, Duration.ofSeconds(610), Duration.ofMinutes(1), false);
 
   /** The most rows that one transaction of a removal reads. */
-  private static final int ROWS_AT_ONCE = 10_000;
+  private static final int PAGE_SIZE = 10_000;
 
-  private static final String GROUP = "group_name as row_owner, topic as row_topic";
-  private static final String OUTBOX = "outbox as row_owner, '' as row_topic";
-  private static final String NO_OWNER = "'' as row_owner, '' as row_topic";
-  private static final String LIVE_RELAYS =
+  private static final String GROUP_OWNER_COLUMNS = "group_name as row_owner, topic as row_topic";
+  private static final String OUTBOX_OWNER_COLUMNS = "outbox as row_owner, '' as row_topic";
+  private static final String NO_OWNER_COLUMNS = "'' as row_owner, '' as row_topic";
+  private static final String COUNT_LIVE_RELAYS =
       "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ?";
 
   /** The tables with the records of groups. */
-  private static final List<Layout> OF_GROUPS =
+  private static final List<Layout> GROUP_TABLES =
       List.of(
-          new Layout("bowline_inbox", GROUP, dialect -> "done_at"),
-          new Layout(VersionRows.NAME, GROUP, dialect -> "touched_at"),
-          new Layout(DedupeRows.TABLE, GROUP, dialect -> DedupeRows.TIME),
-          new Layout("bowline_attempt", GROUP, dialect -> dialect.toMillis("touched_at")));
+          new Layout("bowline_inbox", GROUP_OWNER_COLUMNS, dialect -> "done_at"),
+          new Layout(VersionRows.TABLE_NAME, GROUP_OWNER_COLUMNS, dialect -> "touched_at"),
+          new Layout(
+              DedupeRows.TABLE_NAME, GROUP_OWNER_COLUMNS, dialect -> DedupeRows.TIME_EXPRESSION),
+          new Layout(
+              "bowline_attempt",
+              GROUP_OWNER_COLUMNS,
+              dialect -> dialect.toMillisSql("touched_at")));
 
   /** The tables of {@code keepSent}. */
-  private static final List<Layout> OF_SENT =
+  private static final List<Layout> SENT_TABLES =
       List.of(
-          new Layout("bowline_outbox_sent", OUTBOX, dialect -> "sent_at"),
-          new Layout("bowline_outbox_number", OUTBOX, dialect -> "recorded"));
+          new Layout("bowline_outbox_sent", OUTBOX_OWNER_COLUMNS, dialect -> "sent_at"),
+          new Layout("bowline_outbox_number", OUTBOX_OWNER_COLUMNS, dialect -> "recorded"));
 
   /** The other tables that can grow. */
-  private static final List<Layout> OTHERS =
+  private static final List<Layout> OTHER_TABLES =
       List.of(
-          new Layout("bowline_outbox", OUTBOX, dialect -> "appended_at"),
-          new Layout("bowline_outbox_parked", OUTBOX, dialect -> "parked_at"),
-          new Layout("bowline_outbox_scheduled", OUTBOX, dialect -> "scheduled_at"),
+          new Layout("bowline_outbox", OUTBOX_OWNER_COLUMNS, dialect -> "appended_at"),
+          new Layout("bowline_outbox_parked", OUTBOX_OWNER_COLUMNS, dialect -> "parked_at"),
+          new Layout("bowline_outbox_scheduled", OUTBOX_OWNER_COLUMNS, dialect -> "scheduled_at"),
           new Layout(
               "bowline_key_sequence",
               "source as row_owner, topic as row_topic",
-              dialect -> dialect.toMillis("drawn_at")),
-          new Layout("bowline_retry_key", NO_OWNER, dialect -> "first_stored_at"),
-          new Layout("bowline_retry_message", NO_OWNER, dialect -> "stored_at"),
-          new Layout("bowline_gap_chain", NO_OWNER, dialect -> dialect.toMillis("saved_at")),
-          new Layout("bowline_sent_mark", NO_OWNER, dialect -> "marked / 1000"),
-          new Layout("bowline_lock", NO_OWNER, dialect -> "free_at"),
-          new Layout("bowline_fence", NO_OWNER, dialect -> dialect.toMillis("touched_at")));
+              dialect -> dialect.toMillisSql("drawn_at")),
+          new Layout("bowline_retry_key", NO_OWNER_COLUMNS, dialect -> "first_stored_at"),
+          new Layout("bowline_retry_message", NO_OWNER_COLUMNS, dialect -> "stored_at"),
+          new Layout(
+              "bowline_gap_chain", NO_OWNER_COLUMNS, dialect -> dialect.toMillisSql("saved_at")),
+          new Layout("bowline_sent_mark", NO_OWNER_COLUMNS, dialect -> "marked / 1000"),
+          new Layout("bowline_lock", NO_OWNER_COLUMNS, dialect -> "free_at"),
+          new Layout(
+              "bowline_fence", NO_OWNER_COLUMNS, dialect -> dialect.toMillisSql("touched_at")));
 
   private final Transactions transactions;
 
   /**
-   * @param owner two expressions: the group, outbox or source of a row, and its topic
-   * @param time an expression for the time of a row, in milliseconds since 1970
+   * @param ownerColumns two expressions: the group, outbox or source of a row, and its topic
+   * @param timeExpression an expression for the time of a row, in milliseconds since 1970
    */
-  private record Layout(String name, String owner, Function<Dialect, String> time) {
+  private record Layout(
+      String name, String ownerColumns, Function<Dialect, String> timeExpression) {
     boolean isReadable(Transaction transaction) throws SQLException {
       return new Table(name, "").isReadable(transaction);
     }
@@ -92,7 +99,7 @@ public final class StoreTables {
    */
   public record Rows(
       String table, String owner, String topic, long count, Instant oldest, Instant newest) {
-    private Rows and(Rows other) {
+    private Rows mergeWith(Rows other) {
       return new Rows(
           table,
           owner,
@@ -110,32 +117,36 @@ public final class StoreTables {
    */
   public record Size(String table, long bytes, List<Rows> rows) {}
 
-  private record GroupRow(Locator locator, Rows itself) {}
+  private record GroupRow(Locator locator, Rows summary) {}
 
   public StoreTables(DataSource database) {
     this.transactions = new Transactions(database);
   }
 
   /** The names of the tables with the records of groups. */
-  public static List<String> ofGroups() {
-    return OF_GROUPS.stream().map(Layout::name).toList();
+  public static List<String> groupTableNames() {
+    return GROUP_TABLES.stream().map(Layout::name).toList();
   }
 
   /** The database's time. */
-  public Instant now() {
-    return Instant.ofEpochMilli(run(Transaction::now));
+  public Instant readDatabaseTime() {
+    return Instant.ofEpochMilli(runInTransaction(Transaction::queryNowMillis));
   }
 
   /** Measures each table that can grow. */
-  public List<Size> sizes() {
-    return sizes(Stream.of(OF_GROUPS, OF_SENT, OTHERS).flatMap(List::stream).toList());
+  public List<Size> measureSizes() {
+    return measureSizes(
+        Stream.of(GROUP_TABLES, SENT_TABLES, OTHER_TABLES).flatMap(List::stream).toList());
   }
 
-  private List<Size> sizes(List<Layout> tables) {
-    return tables.stream().flatMap(table -> run(t -> size(t, table)).stream()).toList();
+  private List<Size> measureSizes(List<Layout> tables) {
+    return tables.stream()
+        .flatMap(table -> runInTransaction(t -> measureTable(t, table)).stream())
+        .toList();
   }
 
-  private static Optional<Size> size(Transaction transaction, Layout table) throws SQLException {
+  private static Optional<Size> measureTable(Transaction transaction, Layout table)
+      throws SQLException {
     if (!table.isReadable(transaction)) {
       return Optional.empty();
     }
@@ -145,17 +156,17 @@ public final class StoreTables {
                 + " from (select %s, %s as row_time from %s) r"
                 + " group by row_owner, row_topic, %s, %s order by row_owner, row_topic")
             .formatted(
-                table.owner,
-                table.time.apply(dialect),
+                table.ownerColumns,
+                table.timeExpression.apply(dialect),
                 table.name,
-                dialect.exact("row_owner"),
-                dialect.exact("row_topic"));
-    List<Rows> rows = transaction.list(query, row -> rows(table, row));
-    long bytes = transaction.number(dialect.tableBytes(), table.name);
+                dialect.exactTextExpression("row_owner"),
+                dialect.exactTextExpression("row_topic"));
+    List<Rows> rows = transaction.queryList(query, row -> readRowSummary(table, row));
+    long bytes = transaction.queryLong(dialect.tableBytesQuery(), table.name);
     return Optional.of(new Size(table.name, bytes, rows));
   }
 
-  private static Rows rows(Layout table, ResultSet row) throws SQLException {
+  private static Rows readRowSummary(Layout table, ResultSet row) throws SQLException {
     return new Rows(
         table.name,
         row.getString(1),
@@ -166,136 +177,149 @@ public final class StoreTables {
   }
 
   /** What {@code keepSent} has kept for an outbox. */
-  public List<Rows> sent(String outbox) {
-    return sizes(OF_SENT).stream()
+  public List<Rows> summarizeSent(String outbox) {
+    return measureSizes(SENT_TABLES).stream()
         .flatMap(size -> size.rows.stream())
         .filter(rows -> rows.owner.equals(outbox))
         .toList();
   }
 
   /** Whether a relay of this outbox is running. */
-  public boolean hasRelay(String outbox) {
-    return run(transaction -> transaction.number(LIVE_RELAYS, outbox, transaction.now())) > 0;
+  public boolean hasRunningRelay(String outbox) {
+    return runInTransaction(
+            transaction ->
+                transaction.queryLong(COUNT_LIVE_RELAYS, outbox, transaction.queryNowMillis()))
+        > 0;
   }
 
-  /** The rows of a group in one of {@link #ofGroups}; empty if it has none. */
-  public Optional<Rows> ofGroup(String table, String topic, String group) {
-    return walk(table, topic, group, Optional.empty());
+  /** The rows of a group in one of {@link #groupTableNames}; empty if it has none. */
+  public Optional<Rows> summarizeGroup(String table, String topic, String group) {
+    return scanGroupRows(table, topic, group, Optional.empty());
   }
 
   /** Deletes the rows of a group, topic and table that were last written up to this time. */
-  public void remove(Rows rows, Instant upTo) {
-    var unused = walk(rows.table, rows.topic, rows.owner, Optional.of(upTo));
+  public void deleteUpTo(Rows rows, Instant upTo) {
+    var unused = scanGroupRows(rows.table, rows.topic, rows.owner, Optional.of(upTo));
   }
 
   /** Reads the rows of a group by their unique index, and deletes those up to a time if given. */
-  private Optional<Rows> walk(String name, String topic, String group, Optional<Instant> upTo) {
-    Layout table = OF_GROUPS.get(ofGroups().indexOf(name));
-    if (!run(table::isReadable)) {
+  private Optional<Rows> scanGroupRows(
+      String name, String topic, String group, Optional<Instant> deleteUpTo) {
+    Layout table = GROUP_TABLES.get(groupTableNames().indexOf(name));
+    if (!runInTransaction(table::isReadable)) {
       return Optional.empty();
     }
     Optional<Rows> all = Optional.empty();
-    boolean byTime = name.equals("bowline_inbox") && run(InboxTimeIndex::exists);
+    boolean byTime = name.equals("bowline_inbox") && runInTransaction(InboxTimeIndex::exists);
     Locator position = new Locator(new byte[0], "");
     while (true) {
       Locator after = position;
       List<GroupRow> page =
-          run(
+          runInTransaction(
               t ->
                   byTime
                       ? readByTime(t, table, topic, group, after)
-                      : read(t, table, topic, group, after.key()));
+                      : readPage(t, table, topic, group, after.key()));
       // Some collations treat different letters as equal.
       List<GroupRow> own =
           page.stream()
-              .filter(row -> row.itself.owner.equals(group) && row.itself.topic.equals(topic))
+              .filter(row -> row.summary.owner.equals(group) && row.summary.topic.equals(topic))
               .toList();
-      upTo.ifPresent(
-          time -> run(t -> byTime ? deleteByTime(t, own, time) : delete(t, table, own, time)));
-      all = Stream.concat(all.stream(), own.stream().map(GroupRow::itself)).reduce(Rows::and);
-      if (page.size() < ROWS_AT_ONCE) {
+      deleteUpTo.ifPresent(
+          time ->
+              runInTransaction(
+                  t -> byTime ? deleteByTime(t, own, time) : deleteRows(t, table, own, time)));
+      all =
+          Stream.concat(all.stream(), own.stream().map(GroupRow::summary)).reduce(Rows::mergeWith);
+      if (page.size() < PAGE_SIZE) {
         return all;
       }
       position = page.get(page.size() - 1).locator;
     }
   }
 
-  private static String key(Layout table) {
-    return table.name.equals(VersionRows.NAME) ? "version_key" : "message_key";
+  private static String primaryKeyColumn(Layout table) {
+    return table.name.equals(VersionRows.TABLE_NAME) ? "version_key" : "message_key";
   }
 
-  private static List<GroupRow> read(
+  private static List<GroupRow> readPage(
       Transaction transaction, Layout table, String topic, String group, byte[] after)
       throws SQLException {
-    transaction.useIndexes();
+    transaction.forceIndexes();
     String query =
         "select %1$s, 1, %2$s, %2$s, %3$s from %4$s where topic = ? and group_name = ? and %3$s > ? order by %3$s"
-            .formatted(GROUP, table.time.apply(transaction.dialect()), key(table), table.name);
-    return transaction.limit(
+            .formatted(
+                GROUP_OWNER_COLUMNS,
+                table.timeExpression.apply(transaction.dialect()),
+                primaryKeyColumn(table),
+                table.name);
+    return transaction.queryWithLimit(
         query,
-        row -> new GroupRow(new Locator(row.getBytes(6), ""), rows(table, row)),
+        row -> new GroupRow(new Locator(row.getBytes(6), ""), readRowSummary(table, row)),
         topic,
         group,
         after,
-        ROWS_AT_ONCE);
+        PAGE_SIZE);
   }
 
   private static List<GroupRow> readByTime(
       Transaction transaction, Layout inbox, String topic, String group, Locator after)
       throws SQLException {
-    transaction.useIndexes();
+    transaction.forceIndexes();
     String query =
         ("select %1$s, 1, done_at, done_at, message_key, message_id from bowline_inbox"
                 + " where topic = ? and group_name = ? and (%2$s) > (%3$s) order by %2$s")
-            .formatted(GROUP, InboxTimeIndex.COLUMNS, InboxTimeIndex.POSITION);
-    return transaction.limit(
+            .formatted(GROUP_OWNER_COLUMNS, InboxTimeIndex.COLUMNS, InboxTimeIndex.POSITION);
+    return transaction.queryWithLimit(
         query,
-        row -> new GroupRow(new Locator(row.getBytes(6), row.getString(7)), rows(inbox, row)),
+        row ->
+            new GroupRow(
+                new Locator(row.getBytes(6), row.getString(7)), readRowSummary(inbox, row)),
         topic,
         group,
         after.id(),
         after.key(),
-        ROWS_AT_ONCE);
+        PAGE_SIZE);
   }
 
   private static int deleteByTime(Transaction transaction, List<GroupRow> rows, Instant upTo)
       throws SQLException {
-    transaction.useIndexes();
+    transaction.forceIndexes();
     return InboxTimeIndex.delete(
         transaction, rows.stream().map(GroupRow::locator).toList(), upTo.toEpochMilli());
   }
 
-  private static int delete(
+  private static int deleteRows(
       Transaction transaction, Layout table, List<GroupRow> rows, Instant upTo)
       throws SQLException {
-    transaction.useIndexes();
+    transaction.forceIndexes();
     List<byte[]> keys = new ArrayList<>();
     for (GroupRow row : rows) {
       keys.add(row.locator.key());
-      if (table.name.equals(VersionRows.NAME)) {
+      if (table.name.equals(VersionRows.TABLE_NAME)) {
         // The scan misses this row, which names no topic.
-        keys.add(VersionRows.second(row.locator.key()));
+        keys.add(VersionRows.unprovenRowKey(row.locator.key()));
       }
     }
     Dialect dialect = transaction.dialect();
-    String unchanged = table.time.apply(dialect) + " <= ?";
+    String unchanged = table.timeExpression.apply(dialect) + " <= ?";
     return dialect.deleteByKeys(
-        transaction, table.name, key(table), keys, unchanged, upTo.toEpochMilli());
+        transaction, table.name, primaryKeyColumn(table), keys, unchanged, upTo.toEpochMilli());
   }
 
-  private <T> T run(Transactions.Work<T> work) {
+  private <T> T runInTransaction(Transactions.Work<T> work) {
     try {
-      Connection connection = transactions.connection();
-      BorrowedConnection borrowed = transactions.lend(connection, LIMITS);
+      Connection connection = transactions.openConnection();
+      BorrowedConnection borrowed = transactions.beginOn(connection, TIME_LIMITS);
       try {
-        T result = work.in(borrowed.transaction());
+        T result = work.runIn(borrowed.transaction());
         connection.commit();
         return result;
       } catch (SQLException | RuntimeException failure) {
-        transactions.undo(borrowed, failure);
+        transactions.rollBackAfterFailure(borrowed, failure);
         throw failure;
       } finally {
-        borrowed.giveBack();
+        borrowed.restoreAndClose();
       }
     } catch (SQLException failure) {
       throw new JdbcStoreException(

@@ -68,7 +68,7 @@ public final class UnservedTables {
   public <T> T observeWrite(Transaction transaction, Transactions.Work<T> write)
       throws SQLException {
     Supplier<Location> located = locator.locateWithNextStatement(transaction);
-    T result = write.in(transaction);
+    T result = write.runIn(transaction);
     Location table = located.get();
     if (!table.equals(defaultTable) && !hasRecentFinding(table)) {
       Finding finding = findRelays(transaction, table);
@@ -93,7 +93,7 @@ public final class UnservedTables {
     if (isPostgresql) {
       String schema =
           transaction
-              .first("select current_schema()", row -> String.valueOf(row.getString(1)))
+              .queryFirst("select current_schema()", row -> String.valueOf(row.getString(1)))
               .orElseThrow();
       address = new DatabaseAddress(address.url(), schema);
     }
@@ -101,8 +101,8 @@ public final class UnservedTables {
     boolean mayRead =
         (isPostgresql || !transaction.isSerializable())
             && transaction
-                .first(
-                    transaction.dialect().tableIsReadable(),
+                .queryFirst(
+                    transaction.dialect().tableIsReadableQuery(),
                     row -> row.getBoolean(1),
                     "bowline_outbox_relay")
                 .orElseThrow();
@@ -112,11 +112,11 @@ public final class UnservedTables {
 
   private Relays queryRelays(Transaction transaction) throws SQLException {
     try {
-      return transaction.number(LIVE_RELAYS + transaction.dialect().millis(), outbox) > 0
+      return transaction.queryLong(LIVE_RELAYS + transaction.dialect().nowMillisSql(), outbox) > 0
           ? Relays.RUNNING
           : Relays.NONE;
     } catch (SQLException failure) {
-      if (transaction.dialect().failureEndsTransaction() || !SqlFailure.isDenied(failure)) {
+      if (transaction.dialect().failureEndsTransaction() || !SqlFailure.isAccessDenied(failure)) {
         throw failure;
       }
       return Relays.UNKNOWN;
@@ -157,7 +157,7 @@ public final class UnservedTables {
 
   private Optional<Finding> checkDefaultTable(Transaction transaction) throws SQLException {
     Supplier<Location> located = locator.locateWithNextStatement(transaction);
-    boolean isEmpty = new OutboxRows(transaction, outbox).count(1) == 0;
+    boolean isEmpty = new OutboxRows(transaction, outbox).countUpTo(1) == 0;
     defaultTable = located.get();
     locator.countReachableTables(transaction);
     Finding finding = isEmpty ? null : findRelays(transaction, located.get());
@@ -165,7 +165,7 @@ public final class UnservedTables {
       return Optional.empty();
     }
     checkIsDue = true;
-    Duration waited = new OutboxRows(transaction, outbox).pending(1).oldest();
+    Duration waited = new OutboxRows(transaction, outbox).countPending(1).oldest();
     return waited.compareTo(RECHECK_AFTER) < 0 ? Optional.empty() : Optional.of(finding);
   }
 

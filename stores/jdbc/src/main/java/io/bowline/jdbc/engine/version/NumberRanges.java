@@ -15,18 +15,18 @@ import java.util.stream.Collectors;
  */
 public record NumberRanges(List<Range> ranges) {
   /** The most ranges that a stored set has: 32. */
-  static final int MOST = 32;
+  static final int MAX_RANGES = 32;
 
   static final NumberRanges NONE = new NumberRanges(List.of());
 
-  /** Reads what {@link #text} returned. */
-  static NumberRanges read(String text) {
+  /** Reads what {@link #format} returned. */
+  static NumberRanges parse(String text) {
     return text.isEmpty()
         ? NONE
-        : new NumberRanges(Arrays.stream(text.split(",")).map(NumberRanges::range).toList());
+        : new NumberRanges(Arrays.stream(text.split(",")).map(NumberRanges::parseRange).toList());
   }
 
-  private static Range range(String text) {
+  private static Range parseRange(String text) {
     int dash = text.indexOf('-');
     if (dash < 0) {
       throw new IllegalArgumentException(
@@ -37,13 +37,13 @@ public record NumberRanges(List<Range> ranges) {
   }
 
   /** Formats the ranges, such as {@code 3-4,9-9}, in at most 1,279 characters. */
-  String text() {
+  String format() {
     return ranges.stream()
         .map(range -> range.from() + "-" + range.to())
         .collect(Collectors.joining(","));
   }
 
-  boolean has(long number) {
+  boolean contains(long number) {
     return ranges.stream().anyMatch(range -> range.from() <= number && number <= range.to());
   }
 
@@ -51,18 +51,18 @@ public record NumberRanges(List<Range> ranges) {
    * Whether the set contains all numbers of a range, both ends included; true if the range is
    * empty.
    */
-  boolean hasAll(long from, long to) {
+  boolean containsAll(long from, long to) {
     return from > to || ranges.stream().anyMatch(range -> range.from() <= from && to <= range.to());
   }
 
   /** Whether the set contains a number strictly between the two bounds. */
-  boolean hasAnyBetween(long above, long below) {
+  boolean containsAnyBetween(long above, long below) {
     return ranges.stream()
         .anyMatch(range -> Math.max(range.from(), above + 1) <= Math.min(range.to(), below - 1));
   }
 
   /** Returns this set with a range added, both ends included. The range may be empty. */
-  public NumberRanges with(long from, long to) {
+  public NumberRanges withRange(long from, long to) {
     if (from > to) {
       return this;
     }
@@ -73,7 +73,7 @@ public record NumberRanges(List<Range> ranges) {
 
   /** Removes a number. */
   NumberRanges without(long number) {
-    if (!has(number)) {
+    if (!contains(number)) {
       return this;
     }
     NumberSet set = NumberSet.of(ranges);
@@ -82,12 +82,12 @@ public record NumberRanges(List<Range> ranges) {
   }
 
   /**
-   * Limits the set to {@link #MOST} ranges: joins the lowest ones up to {@code last}, including the
-   * numbers between them, and drops the highest ones above it.
+   * Limits the set to {@link #MAX_RANGES} ranges: joins the lowest ones up to {@code last},
+   * including the numbers between them, and drops the highest ones above it.
    */
-  NumberRanges bounded(long last) {
+  NumberRanges limitRangeCount(long last) {
     List<Range> all = new ArrayList<>(ranges);
-    while (all.size() > MOST) {
+    while (all.size() > MAX_RANGES) {
       if (all.get(1).to() <= last) {
         Range lowest = all.remove(0);
         all.set(0, new Range(lowest.from(), all.get(0).to()));

@@ -10,16 +10,17 @@ import java.util.regex.Pattern;
  * VersionProofs}, before an upgrade or during it. Such a version advances the key without this
  * record, which is how its numbers are found. Times are milliseconds since 1970. Pure.
  *
- * @param followed the last number of the key when this record was written
+ * @param lastTrackedNumber the last number of the key when this record was written
  * @param numbers the numbers without a proof
  * @param epoch the greatest epoch of their messages
- * @param appliedBy none of them was applied later, by the database's clock
+ * @param appliedByMillis none of them was applied later, by the database's clock
  */
-record UnprovenNumbers(long followed, NumberRanges numbers, long epoch, long appliedBy) {
+record UnprovenNumbers(
+    long lastTrackedNumber, NumberRanges numbers, long epoch, long appliedByMillis) {
   static final UnprovenNumbers NONE = new UnprovenNumbers(0, NumberRanges.NONE, 0, 0);
 
   /** How far the clock of a sender may be ahead of the database's: 5 s. */
-  private static final long CLOCK_AHEAD_MILLIS = 5_000;
+  private static final long MAX_CLOCK_SKEW_MILLIS = 5_000;
 
   /** An epoch is the time at which its producer was opened, and this many random bits. */
   private static final int EPOCH_RANDOM_BITS = 20;
@@ -32,20 +33,23 @@ record UnprovenNumbers(long followed, NumberRanges numbers, long epoch, long app
    *
    * @param touchedAt when the key was last changed
    */
-  UnprovenNumbers upTo(VersionState key, long touchedAt) {
-    if (key.last() < followed) {
-      return NONE.upTo(key, touchedAt); // the row of the key was deleted, and began again
+  UnprovenNumbers catchUpWith(VersionState key, long touchedAt) {
+    if (key.lastNumber() < lastTrackedNumber) {
+      return NONE.catchUpWith(key, touchedAt); // the row of the key was deleted, and began again
     }
-    if (key.last() == followed) {
+    if (key.lastNumber() == lastTrackedNumber) {
       return this;
     }
-    NumberRanges more = numbers.with(followed + 1, key.last()).bounded(key.last());
-    return new UnprovenNumbers(key.last(), more, key.epoch(), touchedAt);
+    NumberRanges more =
+        numbers
+            .withRange(lastTrackedNumber + 1, key.lastNumber())
+            .limitRangeCount(key.lastNumber());
+    return new UnprovenNumbers(key.lastNumber(), more, key.epoch(), touchedAt);
   }
 
   /** The record after this version has advanced the key to a number. */
-  UnprovenNumbers following(long last) {
-    return new UnprovenNumbers(last, numbers, epoch, appliedBy);
+  UnprovenNumbers withLastTrackedNumber(long last) {
+    return new UnprovenNumbers(last, numbers, epoch, appliedByMillis);
   }
 
   /**
@@ -56,8 +60,8 @@ record UnprovenNumbers(long followed, NumberRanges numbers, long epoch, long app
    */
   boolean mayInclude(String messageId, Stamp stamp, long number, long resentMillis) {
     boolean resent =
-        resentMillis > 0 && (stamp.epoch() >> EPOCH_RANDOM_BITS) <= appliedBy + resentMillis;
-    return numbers.has(number)
+        resentMillis > 0 && (stamp.epoch() >> EPOCH_RANDOM_BITS) <= appliedByMillis + resentMillis;
+    return numbers.contains(number)
         && messageId.equals(stamp.id())
         && (stamp.epoch() <= epoch || resent)
         && !isCreatedLater(messageId);
@@ -67,6 +71,7 @@ record UnprovenNumbers(long followed, NumberRanges numbers, long epoch, long app
   private boolean isCreatedLater(String messageId) {
     Matcher uuid = UUID_V7.matcher(messageId);
     return uuid.matches()
-        && Long.parseLong(uuid.group(1) + uuid.group(2), 16) > appliedBy + CLOCK_AHEAD_MILLIS;
+        && Long.parseLong(uuid.group(1) + uuid.group(2), 16)
+            > appliedByMillis + MAX_CLOCK_SKEW_MILLIS;
   }
 }

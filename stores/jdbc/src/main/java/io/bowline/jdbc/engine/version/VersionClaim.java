@@ -28,12 +28,12 @@ public final class VersionClaim implements InboxRun.Claim {
   private final VersionRule rule;
   private final Stamp stamp;
   private final KeyOfSource key;
-  private final byte[] row;
-  private final KeyNumber number;
+  private final byte[] rowKey;
+  private final KeyNumber keyNumber;
   private final VersionRetries retries;
-  private final VersionRetries.Call call;
+  private final VersionRetries.Call delivery;
   private Verdict verdict = Verdict.WAIT;
-  private VersionState state = VersionState.NEW;
+  private VersionState stateBefore = VersionState.NEW;
 
   /**
    * Creates the claim for one delivery.
@@ -54,45 +54,47 @@ public final class VersionClaim implements InboxRun.Claim {
     this.rule = rule;
     this.stamp = stamp;
     this.key = key;
-    this.row = rule.row(key, rows.group());
-    this.number = stamp.keyNumber().orElseThrow();
+    this.rowKey = rule.rowKey(key, rows.group());
+    this.keyNumber = stamp.keyNumber().orElseThrow();
     this.retries = retries;
-    this.call = new VersionRetries.Call(ByteBuffer.wrap(row), number.sequence(), origin);
+    this.delivery = new VersionRetries.Call(ByteBuffer.wrap(rowKey), keyNumber.sequence(), origin);
   }
 
   /** Records that the verdict was committed. */
-  public void committed() {
+  public void onCommitted() {
     if (verdict == Verdict.WAIT && rule.acceptsHoles()) {
-      retries.deferred(call);
+      retries.recordDeferred(delivery);
     } else {
-      retries.ended(call);
+      retries.recordCompleted(delivery);
     }
   }
 
   /** Records that the handler or the database failed. */
-  public void failed() {
-    retries.failed(call);
+  public void onFailed() {
+    retries.recordFailed(delivery);
   }
 
   /** Whether a later message could overtake this one after its failure, unless that is recorded. */
   public boolean mayBeOvertaken() {
-    return verdict.applies() && rule.allowsJumps(state);
+    return verdict.callsHandler() && rule.allowsJumps(stateBefore);
   }
 
   /**
    * Records that this message has arrived without taking effect, so that later ones wait for it.
    */
   public void recordUnapplied(Transaction transaction) throws SQLException {
-    rows.recordUnapplied(transaction, row, key.topic(), state.last(), number.sequence());
+    rows.recordUnapplied(
+        transaction, rowKey, key.topic(), stateBefore.lastNumber(), keyNumber.sequence());
   }
 
   @Override
-  public List<Received> take(Transaction transaction, List<Received> messages) throws SQLException {
-    verdict = decided(transaction, messages.get(0));
-    if (verdict.applies() && !proofs.recordApplied(transaction, messages.get(0))) {
+  public List<Received> recordNew(Transaction transaction, List<Received> messages)
+      throws SQLException {
+    verdict = decideAndRecord(transaction, messages.get(0));
+    if (verdict.callsHandler() && !proofs.recordApplied(transaction, messages.get(0))) {
       verdict = Verdict.DUPLICATE; // the message was applied under another number
     }
-    return verdict.applies() ? messages : List.of();
+    return verdict.callsHandler() ? messages : List.of();
   }
 
   @Override
@@ -101,19 +103,28 @@ public final class VersionClaim implements InboxRun.Claim {
         () -> proofs.readState(transaction, messages.get(0)) == VersionProofs.State.APPLIED);
   }
 
-  private Verdict decided(Transaction transaction, Received message) throws SQLException {
-    Row known = locked(transaction);
-    state = known.state();
+  private Verdict decideAndRecord(Transaction transaction, Received message) throws SQLException {
+    Row known = lockOrCreateRow(transaction);
+    stateBefore = known.state();
     NumberRanges unapplied =
-        rule.mayJump(state, number) ? rows.readUnapplied(transaction, row) : NumberRanges.NONE;
-    Step step = rule.of(state, number, key.epoch(), known.now(), retries.isLowest(call), unapplied);
-    if (number.sequence() <= state.last()) {
-      return behind(transaction, message, known, step.verdict());
+        rule.mayJump(stateBefore, keyNumber)
+            ? rows.readUnapplied(transaction, rowKey)
+            : NumberRanges.NONE;
+    Step step =
+        rule.decide(
+            stateBefore,
+            keyNumber,
+            key.epoch(),
+            known.readAtMillis(),
+            retries.isLowestWaiting(delivery),
+            unapplied);
+    if (keyNumber.sequence() <= stateBefore.lastNumber()) {
+      return decideForOldNumber(transaction, message, known, step.verdict());
     }
-    if (!step.next().equals(state)) {
-      rows.save(transaction, row, known, step.next());
+    if (!step.nextState().equals(stateBefore)) {
+      rows.save(transaction, rowKey, known, step.nextState());
     }
-    if (!step.verdict().applies() && rule.allowsJumps(state)) {
+    if (!step.verdict().callsHandler() && rule.allowsJumps(stateBefore)) {
       recordUnapplied(transaction);
     }
     return step.verdict();
@@ -124,8 +135,8 @@ public final class VersionClaim implements InboxRun.Claim {
    *
    * @param refusal why it is refused, unless more is known than its number
    */
-  private Verdict behind(Transaction transaction, Received message, Row known, Verdict refusal)
-      throws SQLException {
+  private Verdict decideForOldNumber(
+      Transaction transaction, Received message, Row known, Verdict refusal) throws SQLException {
     VersionProofs.State proof = proofs.readState(transaction, message);
     if (proof == VersionProofs.State.APPLIED) {
       return Verdict.DUPLICATE;
@@ -135,30 +146,30 @@ public final class VersionClaim implements InboxRun.Claim {
     }
     if (proof == VersionProofs.State.UNKNOWN
         && refusal == Verdict.USED
-        && rows.unproven(transaction, row, known)
+        && rows.readUnproven(transaction, rowKey, known)
             .mayInclude(
                 message.id(),
                 stamp,
-                number.sequence(),
-                rule.resends() ? proofs.remembers().toMillis() : 0)) {
+                keyNumber.sequence(),
+                rule.allowsResends() ? proofs.retention().toMillis() : 0)) {
       return Verdict.ASSUMED_DUPLICATE;
     }
     proofs.recordRefused(transaction, message);
     return refusal;
   }
 
-  private Row locked(Transaction transaction) throws SQLException {
-    Optional<Row> known = rows.lock(transaction, row);
+  private Row lockOrCreateRow(Transaction transaction) throws SQLException {
+    Optional<Row> known = rows.readAndLock(transaction, rowKey);
     if (known.isPresent()) {
       return known.get();
     }
-    rows.begin(transaction, row, key);
-    return rows.lock(transaction, row)
+    rows.insertNewKey(transaction, rowKey, key);
+    return rows.readAndLock(transaction, rowKey)
         .orElseThrow(
             () ->
                 new IllegalStateException(
                     "The row of %s in table %s was removed meanwhile"
-                        .formatted(described(), VersionRows.NAME)));
+                        .formatted(describeMessage(), VersionRows.TABLE_NAME)));
   }
 
   public Verdict verdict() {
@@ -166,17 +177,17 @@ public final class VersionClaim implements InboxRun.Claim {
   }
 
   /** The state of the key before this message. */
-  public VersionState state() {
-    return state;
+  public VersionState stateBefore() {
+    return stateBefore;
   }
 
   /** Describes the message in error messages. */
-  public String described() {
+  public String describeMessage() {
     return "number %d of key %s of source %s, epoch %s, of topic %s"
         .formatted(
-            number.sequence(),
-            UserText.escaped(RowKey.shown(key.key())),
-            UserText.escaped(key.source()),
+            keyNumber.sequence(),
+            UserText.escape(RowKey.truncateName(key.key())),
+            UserText.escape(key.source()),
             Long.toHexString(key.epoch()),
             key.topic());
   }

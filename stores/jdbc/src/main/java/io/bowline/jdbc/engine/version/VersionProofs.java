@@ -20,22 +20,22 @@ import java.util.List;
 public final class VersionProofs {
   private static final String INSERT =
       "insert into "
-          + VersionRows.NAME
+          + VersionRows.TABLE_NAME
           + " ("
           + VersionRows.TABLE.columns()
           + ") values (?, ?, ?, ?, '', 0, ?, ?, '', 0, 0, -(%1$s), %1$s)";
-  private static final String STATE =
-      "select last_number from " + VersionRows.NAME + " where version_key = ?";
-  private static final String ADMIT =
-      "update " + VersionRows.NAME + " set last_number = ? where version_key = ?";
-  private static final String RENEW =
+  private static final String SELECT_STATE =
+      "select last_number from " + VersionRows.TABLE_NAME + " where version_key = ?";
+  private static final String UPDATE_STATE =
+      "update " + VersionRows.TABLE_NAME + " set last_number = ? where version_key = ?";
+  private static final String RENEW_TIMESTAMP =
       "update "
-          + VersionRows.NAME
+          + VersionRows.TABLE_NAME
           + " set waits_since = -(%1$s), touched_at = %1$s where version_key = ?";
 
   private final String group;
   private final byte[] groupKey;
-  private final Duration remembers;
+  private final Duration retention;
 
   /** What a row says of its message. */
   enum State {
@@ -53,20 +53,20 @@ public final class VersionProofs {
       this.code = code;
     }
 
-    private static State of(long code) {
+    private static State fromCode(long code) {
       return List.of(values()).stream().filter(one -> one.code == code).findAny().orElse(UNKNOWN);
     }
   }
 
-  public VersionProofs(String group, Duration remembers) {
+  public VersionProofs(String group, Duration retention) {
     this.group = group;
     this.groupKey = RowKey.of(group);
-    this.remembers = remembers;
+    this.retention = retention;
   }
 
   /** How long a row is kept. */
-  public Duration remembers() {
-    return remembers;
+  public Duration retention() {
+    return retention;
   }
 
   /**
@@ -92,14 +92,14 @@ public final class VersionProofs {
    * @return false if it took effect before
    */
   boolean recordApplied(Transaction transaction, Received message) throws SQLException {
-    return insert(transaction, proofKey(message), message, State.APPLIED);
+    return insertIfAbsent(transaction, proofKey(message), message, State.APPLIED);
   }
 
   /** Records that a message is dead-lettered, so that it can be admitted. */
   void recordRefused(Transaction transaction, Received message) throws SQLException {
     byte[] row = refusalKey(message.id());
-    if (!insert(transaction, row, message, State.REFUSED)) {
-      transaction.update(RENEW.formatted(transaction.dialect().millis()), row);
+    if (!insertIfAbsent(transaction, row, message, State.REFUSED)) {
+      transaction.update(RENEW_TIMESTAMP.formatted(transaction.dialect().nowMillisSql()), row);
     }
   }
 
@@ -110,7 +110,7 @@ public final class VersionProofs {
    */
   public boolean admit(Transaction transaction, String messageId) throws SQLException {
     byte[] row = refusalKey(messageId);
-    transaction.update(ADMIT, State.ADMITTED.code, row);
+    transaction.update(UPDATE_STATE, State.ADMITTED.code, row);
     return readState(transaction, row) == State.ADMITTED;
   }
 
@@ -121,18 +121,20 @@ public final class VersionProofs {
   }
 
   private static State readState(Transaction transaction, byte[] key) throws SQLException {
-    return transaction.first(STATE, row -> State.of(row.getLong(1)), key).orElse(State.UNKNOWN);
+    return transaction
+        .queryFirst(SELECT_STATE, row -> State.fromCode(row.getLong(1)), key)
+        .orElse(State.UNKNOWN);
   }
 
-  private boolean insert(Transaction transaction, byte[] key, Received message, State state)
+  private boolean insertIfAbsent(Transaction transaction, byte[] key, Received message, State state)
       throws SQLException {
     return transaction.insertIfAbsent(
-        INSERT.formatted(transaction.dialect().millis()),
+        INSERT.formatted(transaction.dialect().nowMillisSql()),
         key,
         groupKey,
-        RowKey.shown(message.topic()),
-        RowKey.shown(group),
-        RowKey.shown(message.id()),
+        RowKey.truncateName(message.topic()),
+        RowKey.truncateName(group),
+        RowKey.truncateName(message.id()),
         state.code);
   }
 
@@ -140,9 +142,10 @@ public final class VersionProofs {
    * The proofs of a group, for the purge by age and topic. The rows of keys, whose {@code
    * waits_since} is 0 or more, are not among them.
    */
-  public static AgedRows aged(String group) {
-    return AgedRows.of(VersionRows.NAME, Time.scaled("waits_since", 0, -1), "version_key")
+  public static AgedRows purgeableRows(String group) {
+    return AgedRows.of(
+            VersionRows.TABLE_NAME, Time.scaledColumn("waits_since", 0, -1), "version_key")
         .where("group_key = ? and waits_since < 0", RowKey.of(group))
-        .ownedBy("topic");
+        .withOwnerColumns("topic");
   }
 }

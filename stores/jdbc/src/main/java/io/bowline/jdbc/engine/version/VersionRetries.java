@@ -20,37 +20,38 @@ import java.util.TreeMap;
  */
 public final class VersionRetries {
   /** The most numbers that are kept, unless all are of one key: 100,000. */
-  static final int MOST = 100_000;
+  static final int MAX_TRACKED_NUMBERS = 100_000;
 
   /** The deliveries after which no lower number was deferred; the least recent key first. */
-  private final Map<ByteBuffer, NavigableMap<Long, Set<Origin>>> keys =
+  private final Map<ByteBuffer, NavigableMap<Long, Set<Origin>>> deferredByKey =
       new LinkedHashMap<>(16, 0.75f, true);
 
-  private int numbers;
+  private int trackedNumberCount;
 
   /**
    * One delivery of a message; a duplicate has another origin.
    *
-   * @param row identifies its key
+   * @param rowKey identifies its key
    */
-  record Call(ByteBuffer row, long number, Origin origin) {}
+  record Call(ByteBuffer rowKey, long number, Origin origin) {}
 
   /** Whether this delivery was deferred before, and no lower number of its key since. */
-  synchronized boolean isLowest(Call call) {
-    NavigableMap<Long, Set<Origin>> key = keys.get(call.row);
+  synchronized boolean isLowestWaiting(Call call) {
+    NavigableMap<Long, Set<Origin>> key = deferredByKey.get(call.rowKey);
     return key != null && key.getOrDefault(call.number, Set.of()).contains(call.origin);
   }
 
   /** Records that a delivery is too early, and will be retried. */
-  synchronized void deferred(Call call) {
-    NavigableMap<Long, Set<Origin>> key = keys.computeIfAbsent(call.row, row -> new TreeMap<>());
-    numbers -= key.size();
+  synchronized void recordDeferred(Call call) {
+    NavigableMap<Long, Set<Origin>> key =
+        deferredByKey.computeIfAbsent(call.rowKey, row -> new TreeMap<>());
+    trackedNumberCount -= key.size();
     key.tailMap(call.number, false).clear();
     key.computeIfAbsent(call.number, number -> new HashSet<>()).add(call.origin);
-    numbers += key.size();
-    Iterator<NavigableMap<Long, Set<Origin>>> oldest = keys.values().iterator();
-    while (numbers > MOST && keys.size() > 1) {
-      numbers -= oldest.next().size();
+    trackedNumberCount += key.size();
+    Iterator<NavigableMap<Long, Set<Origin>>> oldest = deferredByKey.values().iterator();
+    while (trackedNumberCount > MAX_TRACKED_NUMBERS && deferredByKey.size() > 1) {
+      trackedNumberCount -= oldest.next().size();
       oldest.remove();
     }
   }
@@ -58,17 +59,17 @@ public final class VersionRetries {
   /**
    * Records that a delivery is done: the consumer begins again with the first message of the key.
    */
-  synchronized void ended(Call call) {
-    NavigableMap<Long, Set<Origin>> key = keys.remove(call.row);
-    numbers -= key == null ? 0 : key.size();
+  synchronized void recordCompleted(Call call) {
+    NavigableMap<Long, Set<Origin>> key = deferredByKey.remove(call.rowKey);
+    trackedNumberCount -= key == null ? 0 : key.size();
   }
 
   /** Records that a delivery failed: it is retried before any other, or ends as a dead letter. */
-  synchronized void failed(Call call) {
-    boolean lowest = isLowest(call);
-    ended(call);
+  synchronized void recordFailed(Call call) {
+    boolean lowest = isLowestWaiting(call);
+    recordCompleted(call);
     if (lowest) {
-      deferred(call);
+      recordDeferred(call);
     }
   }
 }

@@ -19,40 +19,42 @@ import java.util.Optional;
  * have a third row, with the numbers that have arrived but were not applied then.
  */
 public final class VersionRows {
-  public static final String NAME = "bowline_version";
+  public static final String TABLE_NAME = "bowline_version";
   public static final Table TABLE =
       new Table(
-          NAME,
+          TABLE_NAME,
           "version_key, group_key, topic, group_name, source, epoch, key_name, last_number,"
               + " skipped, waits_first, waits_last, waits_since, touched_at");
 
-  private static final String READ =
+  private static final String STATE_COLUMNS =
       "epoch, last_number, skipped, waits_first, waits_last, waits_since, touched_at";
-  private static final String SAVE =
+  private static final String UPDATE_STATE =
       "update "
-          + NAME
+          + TABLE_NAME
           + " set epoch = ?, last_number = ?, skipped = ?, waits_first = ?, waits_last = ?,"
           + " waits_since = ?, touched_at = %s where version_key = ?";
-  private static final String UNPROVEN =
-      "select last_number, skipped, epoch, waits_first from " + NAME + " where version_key = ?";
-  private static final String FOLLOW =
+  private static final String SELECT_UNPROVEN =
+      "select last_number, skipped, epoch, waits_first from "
+          + TABLE_NAME
+          + " where version_key = ?";
+  private static final String ADVANCE_TRACKED_NUMBER =
       "update "
-          + NAME
+          + TABLE_NAME
           + " set last_number = ?, touched_at = %s where version_key = ? and last_number = ?";
-  private static final String WAITING =
+  private static final String SELECT_WAITING_KEYS =
       "select version_key, topic, source, key_name, last_number, waits_first, waits_last,"
           + " waits_since from "
-          + NAME
+          + TABLE_NAME
           + " where group_key = ? and waits_since > 0 order by waits_since";
 
   /** The second row of a key has no names, so that a query for a key by name finds one row. */
-  private static final KeyOfSource UNNAMED = new KeyOfSource("", "", 0, "");
+  private static final KeyOfSource UNNAMED_KEY = new KeyOfSource("", "", 0, "");
 
   private final String group;
   private final byte[] groupKey;
 
   /** A row, and the database's times when it was last changed and when it was read. */
-  public record Row(VersionState state, long touchedAt, long now) {}
+  public record Row(VersionState state, long touchedAtMillis, long readAtMillis) {}
 
   public VersionRows(String group) {
     this.group = group;
@@ -64,54 +66,56 @@ public final class VersionRows {
   }
 
   /** Reads a row and locks it until the transaction ends; empty if it does not exist. */
-  public Optional<Row> lock(Transaction transaction, byte[] key) throws SQLException {
+  public Optional<Row> readAndLock(Transaction transaction, byte[] key) throws SQLException {
     Dialect dialect = transaction.dialect();
     String select =
         "select "
-            + READ
+            + STATE_COLUMNS
             + ", "
-            + dialect.millis()
+            + dialect.nowMillisSql()
             + " from "
-            + NAME
+            + TABLE_NAME
             + " where version_key = ? for update";
-    return transaction.first(
-        select, row -> new Row(state(row), row.getLong(7), row.getLong(8)), key);
+    return transaction.queryFirst(
+        select, row -> new Row(readState(row), row.getLong(7), row.getLong(8)), key);
   }
 
-  private static VersionState state(ResultSet row) throws SQLException {
+  private static VersionState readState(ResultSet row) throws SQLException {
     return new VersionState(
         row.getLong(1),
         row.getLong(2),
-        NumberRanges.read(row.getString(3)),
+        NumberRanges.parse(row.getString(3)),
         row.getLong(4),
         row.getLong(5),
         row.getLong(6));
   }
 
   /** Inserts the row of a new key; an existing one is not changed. */
-  public void begin(Transaction transaction, byte[] key, KeyOfSource of) throws SQLException {
-    insert(transaction, key, of, new VersionState(of.epoch(), 0, NumberRanges.NONE, 0, 0, 0));
+  public void insertNewKey(Transaction transaction, byte[] key, KeyOfSource of)
+      throws SQLException {
+    insertIfAbsent(
+        transaction, key, of, new VersionState(of.epoch(), 0, NumberRanges.NONE, 0, 0, 0));
   }
 
   /** Inserts a row in which no number is waited for; false if it exists. */
-  private boolean insert(Transaction transaction, byte[] key, KeyOfSource of, VersionState state)
-      throws SQLException {
+  private boolean insertIfAbsent(
+      Transaction transaction, byte[] key, KeyOfSource of, VersionState state) throws SQLException {
     Dialect dialect = transaction.dialect();
     String insert =
         "insert into %s (%s) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, %s)"
-            .formatted(NAME, TABLE.columns(), dialect.millis());
+            .formatted(TABLE_NAME, TABLE.columns(), dialect.nowMillisSql());
     return transaction.insertIfAbsent(
         insert,
         key,
         groupKey,
-        RowKey.shown(of.topic()),
-        RowKey.shown(group),
-        RowKey.shown(of.source()),
+        RowKey.truncateName(of.topic()),
+        RowKey.truncateName(group),
+        RowKey.truncateName(of.source()),
         state.epoch(),
-        RowKey.shown(of.key()),
-        state.last(),
-        state.without().text(),
-        state.waitsFirst());
+        RowKey.truncateName(of.key()),
+        state.lastNumber(),
+        state.skippedNumbers().format(),
+        state.lowestWaiting());
   }
 
   /** The key whose numbers a row counts, for people. */
@@ -124,21 +128,22 @@ public final class VersionRows {
    */
   public void save(Transaction transaction, byte[] key, Row known, VersionState next)
       throws SQLException {
-    write(transaction, key, next);
-    byte[] second = second(key);
-    String follow = FOLLOW.formatted(transaction.dialect().millis());
-    if (transaction.update(follow, next.last(), second, known.state().last()) == 0) {
-      UnprovenNumbers unproven = unproven(transaction, key, known).following(next.last());
+    writeState(transaction, key, next);
+    byte[] second = unprovenRowKey(key);
+    String follow = ADVANCE_TRACKED_NUMBER.formatted(transaction.dialect().nowMillisSql());
+    if (transaction.update(follow, next.lastNumber(), second, known.state().lastNumber()) == 0) {
+      UnprovenNumbers unproven =
+          readUnproven(transaction, key, known).withLastTrackedNumber(next.lastNumber());
       VersionState columns =
           new VersionState(
               unproven.epoch(),
-              unproven.followed(),
+              unproven.lastTrackedNumber(),
               unproven.numbers(),
-              unproven.appliedBy(),
+              unproven.appliedByMillis(),
               0,
               0);
-      if (!insert(transaction, second, UNNAMED, columns)) {
-        write(transaction, second, columns);
+      if (!insertIfAbsent(transaction, second, UNNAMED_KEY, columns)) {
+        writeState(transaction, second, columns);
       }
     }
   }
@@ -148,22 +153,22 @@ public final class VersionRows {
    *
    * @param known its locked row
    */
-  UnprovenNumbers unproven(Transaction transaction, byte[] key, Row known) throws SQLException {
-    if (known.state().last() == 0) {
+  UnprovenNumbers readUnproven(Transaction transaction, byte[] key, Row known) throws SQLException {
+    if (known.state().lastNumber() == 0) {
       return UnprovenNumbers.NONE;
     }
     return transaction
-        .first(
-            UNPROVEN,
+        .queryFirst(
+            SELECT_UNPROVEN,
             row ->
                 new UnprovenNumbers(
                     row.getLong(1),
-                    NumberRanges.read(row.getString(2)),
+                    NumberRanges.parse(row.getString(2)),
                     row.getLong(3),
                     row.getLong(4)),
-            second(key))
+            unprovenRowKey(key))
         .orElse(UnprovenNumbers.NONE)
-        .upTo(known.state(), known.touchedAt());
+        .catchUpWith(known.state(), known.touchedAtMillis());
   }
 
   /**
@@ -171,8 +176,8 @@ public final class VersionRows {
    * applied number are meaningful.
    */
   NumberRanges readUnapplied(Transaction transaction, byte[] key) throws SQLException {
-    return lock(transaction, unappliedKey(key))
-        .map(row -> row.state().without())
+    return readAndLock(transaction, unappliedKey(key))
+        .map(row -> row.state().skippedNumbers())
         .orElse(NumberRanges.NONE);
   }
 
@@ -184,11 +189,12 @@ public final class VersionRows {
    */
   void recordUnapplied(Transaction transaction, byte[] key, String topic, long last, long number)
       throws SQLException {
-    insert(transaction, unappliedKey(key), new KeyOfSource(topic, "", 0, ""), VersionState.NEW);
+    insertIfAbsent(
+        transaction, unappliedKey(key), new KeyOfSource(topic, "", 0, ""), VersionState.NEW);
     NumberRanges known = readUnapplied(transaction, key);
-    if (!known.has(number)) {
-      NumberRanges numbers = known.with(number, number).bounded(last);
-      write(transaction, unappliedKey(key), new VersionState(0, 0, numbers, 0, 0, 0));
+    if (!known.contains(number)) {
+      NumberRanges numbers = known.withRange(number, number).limitRangeCount(last);
+      writeState(transaction, unappliedKey(key), new VersionState(0, 0, numbers, 0, 0, 0));
     }
   }
 
@@ -197,30 +203,32 @@ public final class VersionRows {
   }
 
   /** The primary key of the row that holds a key's unproven numbers. */
-  public static byte[] second(byte[] key) {
+  public static byte[] unprovenRowKey(byte[] key) {
     return RowKey.of("unproven", HexFormat.of().formatHex(key));
   }
 
-  private static void write(Transaction transaction, byte[] key, VersionState state)
+  private static void writeState(Transaction transaction, byte[] key, VersionState state)
       throws SQLException {
-    String save = SAVE.formatted(transaction.dialect().millis());
+    String save = UPDATE_STATE.formatted(transaction.dialect().nowMillisSql());
     transaction.update(
         save,
         state.epoch(),
-        state.last(),
-        state.without().text(),
-        state.waitsFirst(),
-        state.waitsLast(),
-        state.waitsSince(),
+        state.lastNumber(),
+        state.skippedNumbers().format(),
+        state.lowestWaiting(),
+        state.highestWaiting(),
+        state.waitingSinceMillis(),
         key);
   }
 
   /** The keys whose next number is missing, those that wait longest first. */
-  public List<WaitingKey> waiting(Transaction transaction, int most) throws SQLException {
-    return List.copyOf(transaction.limit(WAITING, VersionRows::waitingKey, groupKey, most));
+  public List<WaitingKey> listWaitingKeys(Transaction transaction, int most) throws SQLException {
+    return List.copyOf(
+        transaction.queryWithLimit(
+            SELECT_WAITING_KEYS, VersionRows::readWaitingKey, groupKey, most));
   }
 
-  private static WaitingKey waitingKey(ResultSet row) throws SQLException {
+  private static WaitingKey readWaitingKey(ResultSet row) throws SQLException {
     return new WaitingKey(
         HexFormat.of().formatHex(row.getBytes(1)),
         row.getString(2),

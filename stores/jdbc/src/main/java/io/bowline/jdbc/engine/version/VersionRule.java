@@ -8,13 +8,13 @@ import io.bowline.message.Stamp.KeyNumber;
 /**
  * Decides whether a message is the next one of its key. Pure.
  *
- * @param epochs how numbers of different producers of a source are related
- * @param beginsAnywhere whether a new key may begin with any number
- * @param waitsMillis how long to wait for a missing number
+ * @param epochMode how numbers of different producers of a source are related
+ * @param acceptsAnyFirstNumber whether a new key may begin with any number
+ * @param maxWaitMillis how long to wait for a missing number
  * @param acceptsHoles whether it is skipped then
  */
 public record VersionRule(
-    Epochs epochs, boolean beginsAnywhere, long waitsMillis, boolean acceptsHoles) {
+    Epochs epochMode, boolean acceptsAnyFirstNumber, long maxWaitMillis, boolean acceptsHoles) {
 
   /** How numbers of different producers of a source are related. */
   public enum Epochs {
@@ -53,7 +53,7 @@ public record VersionRule(
     MISSING;
 
     /** Whether the handler is called. */
-    boolean applies() {
+    boolean callsHandler() {
       return this == APPLY || this == APPLY_PAST_HOLE || this == APPLY_ADMITTED;
     }
   }
@@ -61,9 +61,9 @@ public record VersionRule(
   /**
    * A decision, and the new state of the key.
    *
-   * @param next for APPLY and APPLY_PAST_HOLE to be committed together with the effect
+   * @param nextState for APPLY and APPLY_PAST_HOLE to be committed together with the effect
    */
-  record Step(Verdict verdict, VersionState next) {}
+  record Step(Verdict verdict, VersionState nextState) {}
 
   /**
    * Decides by the number alone; {@link VersionClaim} adds what is known of the message.
@@ -75,7 +75,7 @@ public record VersionRule(
    * @param unapplied numbers that have arrived, and have failed or waited; needed only if {@link
    *     #mayJump}
    */
-  Step of(
+  Step decide(
       VersionState state,
       KeyNumber number,
       long epoch,
@@ -83,19 +83,22 @@ public record VersionRule(
       boolean lowest,
       NumberRanges unapplied) {
     long sequence = number.sequence();
-    if (sequence <= state.last()) {
-      return new Step(behind(state, sequence, epoch), state);
+    if (sequence <= state.lastNumber()) {
+      return new Step(verdictForOldNumber(state, sequence, epoch), state);
     }
     NumberRanges skipped =
-        state.without().with(Math.max(number.firstVoided(), state.last() + 1), number.lastVoided());
-    NumberRanges past = skipped.with(state.last() + 1, sequence - 1).without(sequence);
-    VersionState applied = state.at(sequence, epoch, past, now);
-    if (skipped.hasAll(state.last() + 1, sequence - 1) || begins(state, number, unapplied)) {
+        state
+            .skippedNumbers()
+            .withRange(Math.max(number.firstVoided(), state.lastNumber() + 1), number.lastVoided());
+    NumberRanges past = skipped.withRange(state.lastNumber() + 1, sequence - 1).without(sequence);
+    VersionState applied = state.advanceTo(sequence, epoch, past, now);
+    if (skipped.containsAll(state.lastNumber() + 1, sequence - 1)
+        || canStartSequenceAt(state, number, unapplied)) {
       return new Step(Verdict.APPLY, applied);
     }
-    VersionState waiting = state.waiting(sequence, skipped, now);
-    long waited = now - waiting.waitsSince();
-    if (waited < waitsMillis) {
+    VersionState waiting = state.withWaitingNumber(sequence, skipped, now);
+    long waited = now - waiting.waitingSinceMillis();
+    if (waited < maxWaitMillis) {
       return new Step(Verdict.WAIT, waiting);
     }
     if (!acceptsHoles) {
@@ -103,53 +106,53 @@ public record VersionRule(
     }
     // A lower number that does not wait in this member waits in another member, or was
     // dead-lettered meanwhile.
-    boolean noneElsewhere = waiting.waitsFirst() == sequence || waited >= 2 * waitsMillis;
-    boolean passes = state.waitsLast() == 0 || (lowest && noneElsewhere);
+    boolean noneElsewhere = waiting.lowestWaiting() == sequence || waited >= 2 * maxWaitMillis;
+    boolean passes = state.highestWaiting() == 0 || (lowest && noneElsewhere);
     return passes ? new Step(Verdict.APPLY_PAST_HOLE, applied) : new Step(Verdict.WAIT, waiting);
   }
 
-  private Verdict behind(VersionState state, long sequence, long epoch) {
-    if (state.without().has(sequence)) {
+  private Verdict verdictForOldNumber(VersionState state, long sequence, long epoch) {
+    if (state.skippedNumbers().contains(sequence)) {
       return Verdict.LATE;
     }
-    return epochs == Epochs.ON && epoch > state.epoch() ? Verdict.BACK : Verdict.USED;
+    return epochMode == Epochs.ON && epoch > state.epoch() ? Verdict.BACK : Verdict.USED;
   }
 
   /** Whether no earlier number has to be waited for, although the state does not contain it. */
-  private boolean begins(VersionState state, KeyNumber number, NumberRanges unapplied) {
+  private boolean canStartSequenceAt(VersionState state, KeyNumber number, NumberRanges unapplied) {
     long sequence = number.sequence();
-    if (!mayJump(state, number) || unapplied.hasAnyBetween(state.last(), sequence)) {
+    if (!mayJump(state, number) || unapplied.containsAnyBetween(state.lastNumber(), sequence)) {
       return false;
     }
     return restartsCount(number)
-        || state.waitsLast() == 0
-        || (unapplied.has(sequence) && sequence < state.waitsFirst());
+        || state.highestWaiting() == 0
+        || (unapplied.contains(sequence) && sequence < state.lowestWaiting());
   }
 
   /** Whether a number may be applied although it does not follow the last one. */
   boolean mayJump(VersionState state, KeyNumber number) {
-    return number.sequence() > state.last() + 1
-        && (restartsCount(number) || (beginsAnywhere && state.last() == 0));
+    return number.sequence() > state.lastNumber() + 1
+        && (restartsCount(number) || (acceptsAnyFirstNumber && state.lastNumber() == 0));
   }
 
   /** Whether some later number of a key in this state {@linkplain #mayJump may jump}. */
   boolean allowsJumps(VersionState state) {
-    return epochs == Epochs.APART || (beginsAnywhere && state.last() == 0);
+    return epochMode == Epochs.APART || (acceptsAnyFirstNumber && state.lastNumber() == 0);
   }
 
   /** A producer that counts in memory marks a key as new also after it has forgotten the key. */
   private boolean restartsCount(KeyNumber number) {
-    return number.first() && epochs == Epochs.APART;
+    return number.first() && epochMode == Epochs.APART;
   }
 
   /** Whether a later producer may send messages of an earlier one again. */
-  boolean resends() {
-    return epochs == Epochs.AGAIN;
+  boolean allowsResends() {
+    return epochMode == Epochs.AGAIN;
   }
 
   /** Identifies a sequence: one key of one source. */
-  public byte[] row(KeyOfSource of, String group) {
-    return epochs == Epochs.APART
+  public byte[] rowKey(KeyOfSource of, String group) {
+    return epochMode == Epochs.APART
         ? RowKey.of(of.topic(), group, of.source(), of.epoch(), of.key())
         : RowKey.of(of.topic(), group, of.source(), of.key());
   }

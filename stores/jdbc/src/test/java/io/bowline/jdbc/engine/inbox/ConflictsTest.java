@@ -37,46 +37,48 @@ final class ConflictsTest {
             new CannotAcquireLockException("a test"),
             new DataChangedException("a test"),
             rolledBack(XAException.XA_RBDEADLOCK))) {
-      assertTrue(Conflicts.isReported(new IllegalStateException(conflict)), conflict::toString);
+      assertTrue(
+          Conflicts.isReportedByFramework(new IllegalStateException(conflict)), conflict::toString);
     }
-    assertFalse(Conflicts.isReported(new DuplicateKeyException("a test")));
-    assertFalse(Conflicts.isReported(rolledBack(XAException.XA_RBINTEGRITY)));
+    assertFalse(Conflicts.isReportedByFramework(new DuplicateKeyException("a test")));
+    assertFalse(Conflicts.isReportedByFramework(rolledBack(XAException.XA_RBINTEGRITY)));
   }
 
   @Test
   void aHandlerMayDeclareAConflictUnprocessable() {
     Exception conflict = new OptimisticLockingFailureException("a test");
-    assertFalse(Conflicts.isDecided(conflict));
-    assertTrue(Conflicts.isDecided(new Unprocessable("outdated", conflict)));
+    assertFalse(Conflicts.isDecidedByHandler(conflict));
+    assertTrue(Conflicts.isDecidedByHandler(new Unprocessable("outdated", conflict)));
   }
 
   @Test
   void eachMessageIsPostponedForABoundedTime() {
     Conflicts conflicts = new Conflicts();
-    long end = Conflicts.POSTPONED_FOR.toNanos();
-    assertTrue(conflicts.allowPostponing(message("a"), true, 0));
-    assertTrue(conflicts.allowPostponing(message("a"), true, end - 1));
-    assertFalse(conflicts.allowPostponing(message("a"), true, end));
-    assertTrue(conflicts.allowPostponing(message("b"), true, end));
+    long end = Conflicts.MAX_POSTPONEMENT.toNanos();
+    assertTrue(conflicts.tryPostpone(message("a"), true, 0));
+    assertTrue(conflicts.tryPostpone(message("a"), true, end - 1));
+    assertFalse(conflicts.tryPostpone(message("a"), true, end));
+    assertTrue(conflicts.tryPostpone(message("b"), true, end));
     conflicts.recordSuccess(message("a"), 0, end);
-    assertTrue(conflicts.allowPostponing(message("a"), true, end));
+    assertTrue(conflicts.tryPostpone(message("a"), true, end));
   }
 
   @Test
   void aVersionConflictIsPostponedOnlyWhileOtherMessagesWinRaces() {
     Conflicts conflicts = new Conflicts();
     conflicts.recordSuccess(message("uncontested"), 0, 0);
-    assertFalse(conflicts.allowPostponing(message("a"), false, 1));
+    assertFalse(conflicts.tryPostpone(message("a"), false, 1));
     conflicts.recordSuccess(message("winner"), 2, 0);
-    assertTrue(conflicts.allowPostponing(message("a"), false, 1));
-    assertFalse(conflicts.allowPostponing(message("b"), false, Conflicts.CONTENDED_FOR.toNanos()));
+    assertTrue(conflicts.tryPostpone(message("a"), false, 1));
+    assertFalse(
+        conflicts.tryPostpone(message("b"), false, Conflicts.CONTENTION_DURATION.toNanos()));
   }
 
   @Test
   void aMessageThatWaitsForALockIsNotRepeatedWithinItsLaterCalls() {
     Conflicts conflicts = new Conflicts();
     assertEquals(10, conflicts.maxTransactions(message("a"), 0));
-    assertTrue(conflicts.allowPostponing(message("a"), true, 0));
+    assertTrue(conflicts.tryPostpone(message("a"), true, 0));
     assertEquals(1, conflicts.maxTransactions(message("a"), 1));
   }
 }

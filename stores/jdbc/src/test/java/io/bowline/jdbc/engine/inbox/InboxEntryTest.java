@@ -33,7 +33,8 @@ final class InboxEntryTest {
       List<InboxEntry> entries = List.of(entry(base), derived(base, 0, 1), derived(base, 0, 2));
       for (InboxEntry writer : entries) {
         for (InboxEntry reader : entries) {
-          assertEquals(writer.equals(reader), reader.isShownAs(writer.shownId()), writer.shownId());
+          assertEquals(
+              writer.equals(reader), reader.matchesStoredId(writer.storedId()), writer.storedId());
         }
       }
     }
@@ -41,8 +42,8 @@ final class InboxEntryTest {
 
   @Test
   void aRowOfAReleasedVersionIsNotOfAMessageThatIsNewer() {
-    assertFalse(derived("a", 2 * HOUR, 1).mayBeOf(HOUR));
-    assertTrue(derived("a", HOUR, 1).mayBeOf(2 * HOUR));
-    assertTrue(entry("a").mayBeOf(HOUR));
+    assertFalse(derived("a", 2 * HOUR, 1).mayMatchLegacyRow(HOUR));
+    assertTrue(derived("a", HOUR, 1).mayMatchLegacyRow(2 * HOUR));
+    assertTrue(entry("a").mayMatchLegacyRow(HOUR));
   }
 }

@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.inbox;
 
 import static io.bowline.engine.InboxVerdict.AGAIN;
-import static io.bowline.engine.InboxVerdict.ATTEMPTS;
+import static io.bowline.engine.InboxVerdict.MAX_ATTEMPTS;
 import static io.bowline.engine.InboxVerdict.POSTPONE;
 import static io.bowline.engine.InboxVerdict.THROW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,10 +21,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 final class InboxVerdictTest {
   private static final Duration SOON = Duration.ofMillis(5);
-  private static final Duration LATE = InboxVerdict.AGAIN_WITHIN;
+  private static final Duration LATE = InboxVerdict.RETRY_WINDOW;
 
   private static InboxVerdict first(Phase phase, SqlFailure kind) {
-    return InboxVerdict.of(phase, kind.cause(), 1, SOON);
+    return InboxVerdict.of(phase, kind.toVerdictCause(), 1, SOON);
   }
 
   @ParameterizedTest
@@ -37,8 +37,8 @@ final class InboxVerdictTest {
   @ParameterizedTest
   @EnumSource
   void aFailureBeforeTheHandlerUsesNoAttempt(SqlFailure kind) {
-    for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
-      InboxVerdict verdict = InboxVerdict.of(Phase.BEFORE, kind.cause(), attempt, LATE);
+    for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+      InboxVerdict verdict = InboxVerdict.of(Phase.BEFORE, kind.toVerdictCause(), attempt, LATE);
       assertEquals(attempt == 1 && kind == SqlFailure.BROKEN ? AGAIN : POSTPONE, verdict);
     }
   }
@@ -47,18 +47,22 @@ final class InboxVerdictTest {
   @CsvSource({"BEFORE", "HANDLER", "COMMIT"})
   void aLostConflictIsRetriedABoundedNumberOfTimes(Phase phase) {
     InboxVerdict end = phase == Phase.BEFORE ? POSTPONE : THROW;
-    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.LOST.cause(), ATTEMPTS - 1, SOON));
-    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST.cause(), ATTEMPTS, SOON));
-    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST.cause(), 2, LATE));
+    assertEquals(
+        AGAIN, InboxVerdict.of(phase, SqlFailure.LOST.toVerdictCause(), MAX_ATTEMPTS - 1, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST.toVerdictCause(), MAX_ATTEMPTS, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.LOST.toVerdictCause(), 2, LATE));
   }
 
   @ParameterizedTest
   @CsvSource({"BEFORE, POSTPONE", "HANDLER, THROW", "COMMIT, POSTPONE"})
   void afterABrokenConnectionItIsDoneOnceMoreHoweverLongThatTook(Phase phase, InboxVerdict end) {
-    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN.cause(), 1, Duration.ofHours(1)));
-    assertEquals(AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN.cause(), ATTEMPTS - 1, SOON));
-    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN.cause(), 2, LATE));
-    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN.cause(), ATTEMPTS, SOON));
+    assertEquals(
+        AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN.toVerdictCause(), 1, Duration.ofHours(1)));
+    assertEquals(
+        AGAIN, InboxVerdict.of(phase, SqlFailure.BROKEN.toVerdictCause(), MAX_ATTEMPTS - 1, SOON));
+    assertEquals(end, InboxVerdict.of(phase, SqlFailure.BROKEN.toVerdictCause(), 2, LATE));
+    assertEquals(
+        end, InboxVerdict.of(phase, SqlFailure.BROKEN.toVerdictCause(), MAX_ATTEMPTS, SOON));
   }
 
   @Test
@@ -78,7 +82,7 @@ final class InboxVerdictTest {
   @CsvSource({"23503, OTHER", "25P02, OTHER", "40001, LOST", "53100, UNABLE", "08006, BROKEN"})
   void aCommitThatWasRefusedWasNotDone(String state, SqlFailure kind) {
     SQLException failure = new SQLException("a test", state);
-    assertEquals(kind, SqlFailure.ofCommit(Dialects.POSTGRESQL, failure));
+    assertEquals(kind, SqlFailure.classifyCommitFailure(Dialects.POSTGRESQL, failure));
   }
 
   /** A deferred trigger, or a statement that a transaction manager runs at the commit. */
@@ -86,16 +90,18 @@ final class InboxVerdictTest {
   @CsvSource({"22001", "21000", "42P01", "45000", "P0001", "0A000", "54000", "90022"})
   void aStatementThatFailsInTheCommitIsTheHandlers(String state) {
     SQLException failure = new SQLException("a test", state);
-    assertEquals(SqlFailure.OTHER, SqlFailure.ofCommit(Dialects.POSTGRESQL, failure));
+    assertEquals(SqlFailure.OTHER, SqlFailure.classifyCommitFailure(Dialects.POSTGRESQL, failure));
   }
 
   @Test
   void anyOtherCommitMayHaveBeenDone() {
     for (String state : new String[] {"HY000", "57014", "XX000", ""}) {
       SQLException failure = new SQLException("a test", state);
-      assertEquals(SqlFailure.BROKEN, SqlFailure.ofCommit(Dialects.POSTGRESQL, failure));
+      assertEquals(
+          SqlFailure.BROKEN, SqlFailure.classifyCommitFailure(Dialects.POSTGRESQL, failure));
     }
     assertEquals(
-        SqlFailure.BROKEN, SqlFailure.ofCommit(Dialects.H2, new SQLRecoverableException("a test")));
+        SqlFailure.BROKEN,
+        SqlFailure.classifyCommitFailure(Dialects.H2, new SQLRecoverableException("a test")));
   }
 }

@@ -11,14 +11,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LeaseOwnerTest {
   @Test
   void aLeaseEndsAtMostItsLengthFromNow() {
-    String stored = LeaseOwner.stored("shop/one", Duration.ofMillis(300));
-    assertEquals(1_200, LeaseOwner.end(stored, 1_200, 1_000));
-    assertEquals(1_300, LeaseOwner.end(stored, 9_000, 1_000));
+    String stored = LeaseOwner.formatWithLength("shop/one", Duration.ofMillis(300));
+    assertEquals(1_200, LeaseOwner.latestEndMillis(stored, 1_200, 1_000));
+    assertEquals(1_300, LeaseOwner.latestEndMillis(stored, 9_000, 1_000));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"one", "7", "shop/one"})
   void aLeaseWithoutAStoredLengthIsNotShortened(String owner) {
-    assertEquals(9_000, LeaseOwner.end(owner, 9_000, 1_000));
+    assertEquals(9_000, LeaseOwner.latestEndMillis(owner, 9_000, 1_000));
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import static io.bowline.jdbc.engine.outbox.OutboxRows.byIndex;
+import static io.bowline.jdbc.engine.outbox.OutboxRows.completeLaneQuery;
 import static io.bowline.jdbc.engine.outbox.OutboxRows.withFirstRows;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -103,8 +103,14 @@ final class OutboxPlanIT {
     String outbox = "'" + name + "'";
     for (String plan :
         List.of(
-            plan(ScheduledRows.FIRST.formatted("0") + " limit 1", outbox),
-            plan(DueRows.DUE + " limit 500", outbox, "999999999999", "-1", "-1", "0"))) {
+            plan(ScheduledRows.SELECT_EARLIEST_DUE.formatted("0") + " limit 1", outbox),
+            plan(
+                DueRows.SELECT_DUE_AFTER + " limit 500",
+                outbox,
+                "999999999999",
+                "-1",
+                "-1",
+                "0"))) {
       assertTrue(plan.contains("bowline_outbox_scheduled_due"), () -> kind + ":\n" + plan);
       assertFalse(plan.contains("sort"), () -> kind + ":\n" + plan);
     }
@@ -113,7 +119,7 @@ final class OutboxPlanIT {
   @Test
   void aLaneIsReadAndLookedIntoByItsIndex() throws SQLException {
     assertFirstRowsAreFoundByIndex();
-    assertByIndex(plan(LaneScan.SUM, "'" + name + "'", "7", Long.toString(Long.MAX_VALUE)));
+    assertByIndex(plan(LaneScan.SUM_IDS, "'" + name + "'", "7", Long.toString(Long.MAX_VALUE)));
   }
 
   @Test
@@ -135,8 +141,13 @@ final class OutboxPlanIT {
     analyze("bowline_outbox");
     for (String plan :
         List.of(
-            plan(ConfirmedDeletion.IF_UNCHANGED, "'{1,2}'", "'{1,2}'", "'{m,n}'", "'" + name + "'"),
-            plan(StoredRow.BY_ID.formatted("1, 2")))) {
+            plan(
+                ConfirmedDeletion.DELETE_IF_UNCHANGED,
+                "'{1,2}'",
+                "'{1,2}'",
+                "'{m,n}'",
+                "'" + name + "'"),
+            plan(StoredRow.SELECT_BY_IDS.formatted("1, 2")))) {
       assertTrue(plan.contains("bowline_outbox_pkey"), plan);
       assertFalse(plan.contains("bowline_outbox_next"), plan);
     }
@@ -148,7 +159,7 @@ final class OutboxPlanIT {
     List<String> plans =
         List.of(
             plan(
-                LaneQueries.ofALane(dialect, ""),
+                LaneQueries.singleLaneQuery(dialect, ""),
                 "1",
                 outbox,
                 outbox,
@@ -158,16 +169,26 @@ final class OutboxPlanIT {
                 "7",
                 "0",
                 "100"),
-            plan(byIndex(dialect, LaneScan.KEYS_AFTER), outbox, "7", "1", "100"),
-            plan(byIndex(dialect, OutboxParking.OF_KEY), outbox, "-8", "'k'", "100"),
-            plan(LaneQueries.lanesWithRows(dialect).formatted("7, 8"), outbox, "0"),
-            plan(withFirstRows(dialect, OutboxRows.READY), outbox, "'relay'"),
-            plan(withFirstRows(dialect, OutboxRows.OLDEST), outbox));
+            plan(
+                completeLaneQuery(dialect, LaneScan.SELECT_PARKED_STATE_AFTER),
+                outbox,
+                "7",
+                "1",
+                "100"),
+            plan(
+                completeLaneQuery(dialect, OutboxParking.SELECT_ROW_IDS_OF_KEY),
+                outbox,
+                "-8",
+                "'k'",
+                "100"),
+            plan(LaneQueries.lanesWithRowsQuery(dialect).formatted("7, 8"), outbox, "0"),
+            plan(withFirstRows(dialect, OutboxRows.SELECT_READY_LANES), outbox, "'relay'"),
+            plan(withFirstRows(dialect, OutboxRows.SELECT_OLDEST_APPEND_TIME), outbox));
     assertAll(plans.stream().map(plan -> () -> assertByIndex(plan)));
-    if (dialect.hasArrays()) {
+    if (dialect.supportsArrays()) {
       String plan =
           plan(
-              LaneQueries.ofArrays(dialect),
+              LaneQueries.arrayQuery(dialect),
               "'{7}'",
               "'{1}'",
               "'{0}'",

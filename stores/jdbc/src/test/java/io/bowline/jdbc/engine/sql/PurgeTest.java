@@ -28,8 +28,8 @@ final class PurgeTest {
   @AutoClose private final Purge purge = new Purge();
 
   private void useUntilTheFirstPass() {
-    for (int use = 0; use < Purge.FIRST_AFTER_USES; use++) {
-      purge.used();
+    for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
+      purge.startPassIfDue();
     }
   }
 
@@ -37,7 +37,7 @@ final class PurgeTest {
   void onePassDeletesAnyBacklogOnAnotherThread() {
     AtomicInteger pages = new AtomicInteger(10_000);
     CompletableFuture<Thread> thread = new CompletableFuture<>();
-    purge.add(
+    purge.addTask(
         "rows",
         () -> {
           thread.complete(Thread.currentThread());
@@ -51,8 +51,10 @@ final class PurgeTest {
   @Test
   void aTaskThatIsBehindShowsInTheLagAndStarvesNoOther() {
     AtomicInteger passes = new AtomicInteger();
-    purge.add("large", () -> new Step(1, true, BEHIND));
-    purge.add("small", () -> new Step(1, passes.incrementAndGet() < 0, Duration.ZERO)).every(OFTEN);
+    purge.addTask("large", () -> new Step(1, true, BEHIND));
+    purge
+        .addTask("small", () -> new Step(1, passes.incrementAndGet() < 0, Duration.ZERO))
+        .scheduleEvery(OFTEN);
     Patience.until("the other task has run in several passes", () -> passes.get() > 2);
     assertEquals(BEHIND, purge.purgeLag());
   }
@@ -61,7 +63,7 @@ final class PurgeTest {
   void anOutrunPurgeMakesWritersWaitButAStuckOneDoesNotStopThem() {
     Semaphore steps = new Semaphore(1);
     AtomicInteger hours = new AtomicInteger();
-    purge.add(
+    purge.addTask(
         "rows",
         () -> {
           steps.acquireUninterruptibly();
@@ -74,7 +76,7 @@ final class PurgeTest {
             "writer",
             () -> {
               while (writing.get()) {
-                purge.throttle(1);
+                purge.throttleWriter(1);
               }
             });
     try {
@@ -114,7 +116,7 @@ final class PurgeTest {
   private long waitsAfter(Step... steps) {
     Queue<Step> left = new ConcurrentLinkedQueue<>(List.of(steps));
     Semaphore end = new Semaphore(0);
-    purge.add(
+    purge.addTask(
         "rows",
         () -> {
           if (left.isEmpty()) {
@@ -123,12 +125,12 @@ final class PurgeTest {
           }
           return left.remove();
         });
-    purge.every(OFTEN);
+    purge.scheduleEvery(OFTEN);
     try {
       Patience.until("the steps are done", end::hasQueuedThreads);
       long before = waits();
       for (int row = 0; row < 500; row++) {
-        purge.throttle(1);
+        purge.throttleWriter(1);
       }
       return waits() - before;
     } finally {
@@ -146,7 +148,7 @@ final class PurgeTest {
   @Test
   void theLagGrowsWhileATaskFails() {
     AtomicBoolean denied = new AtomicBoolean(true);
-    purge.add(
+    purge.addTask(
         "rows",
         () -> {
           if (denied.get()) {
@@ -154,7 +156,7 @@ final class PurgeTest {
           }
           return Step.DONE;
         });
-    purge.every(OFTEN);
+    purge.scheduleEvery(OFTEN);
     Patience.until("it is behind", () -> purge.purgeLag().toMillis() > 20);
     denied.set(false);
     Patience.until("it has caught up", () -> purge.purgeLag().isZero());
@@ -165,7 +167,7 @@ final class PurgeTest {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch end = new CountDownLatch(1);
     CompletableFuture<String> ended = new CompletableFuture<>();
-    purge.add(
+    purge.addTask(
         "rows",
         () -> {
           begun.countDown();
@@ -177,7 +179,7 @@ final class PurgeTest {
           }
           return Step.DONE;
         });
-    purge.every(OFTEN);
+    purge.scheduleEvery(OFTEN);
     Patience.until("it deletes", () -> begun.getCount() == 0);
     purge.close();
     end.countDown();

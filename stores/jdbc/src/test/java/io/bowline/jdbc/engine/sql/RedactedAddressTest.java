@@ -19,6 +19,6 @@ final class RedactedAddressTest {
             + " jdbc:mysql://address=(host=h)…)/db",
       })
   void noPartOfAPasswordRemains(String url, String shown) {
-    assertEquals(shown, RedactedAddress.bare(url));
+    assertEquals(shown, RedactedAddress.redactUrl(url));
   }
 }

@@ -46,21 +46,22 @@ final class SqlFailureTest {
       String dialect, String state, int code, SqlFailure kind) {
     Dialect of =
         Dialects.all().stream().filter(one -> one.name().equals(dialect)).findFirst().orElseThrow();
-    assertEquals(kind, SqlFailure.of(of, new SQLException("a test", state, code)));
+    assertEquals(kind, SqlFailure.classify(of, new SQLException("a test", state, code)));
   }
 
   @Test
   void aFailureWithoutStateIsReadByItsClass() {
     SQLException broken = new SQLNonTransientConnectionException("a test");
-    assertEquals(SqlFailure.BROKEN, SqlFailure.of(Dialects.MYSQL, broken));
+    assertEquals(SqlFailure.BROKEN, SqlFailure.classify(Dialects.MYSQL, broken));
   }
 
   @Test
   void itIsFoundAmongCauses() {
     SQLException failure = new SQLException("a test");
     Exception wrapped = new IllegalStateException(new RuntimeException(failure));
-    assertSame(failure, SqlFailure.in(wrapped).orElseThrow());
-    assertEquals(Optional.empty(), SqlFailure.in(new IllegalStateException("a test")));
+    assertSame(failure, SqlFailure.findSqlException(wrapped).orElseThrow());
+    assertEquals(
+        Optional.empty(), SqlFailure.findSqlException(new IllegalStateException("a test")));
   }
 
   @Test
@@ -68,6 +69,6 @@ final class SqlFailureTest {
     RuntimeException one = new RuntimeException("a test");
     RuntimeException other = new RuntimeException(one);
     one.initCause(other);
-    assertEquals(Optional.empty(), SqlFailure.in(one));
+    assertEquals(Optional.empty(), SqlFailure.findSqlException(one));
   }
 }

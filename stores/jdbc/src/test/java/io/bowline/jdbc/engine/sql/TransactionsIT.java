@@ -183,12 +183,12 @@ final class TransactionsIT {
     try (Connection connection = database.getConnection()) {
       int isolation = connection.getTransactionIsolation();
       int timeout = connection.getNetworkTimeout();
-      BorrowedConnection borrowed = transactions.lend(connection, TimeLimits.ofStore(1));
+      BorrowedConnection borrowed = transactions.beginOn(connection, TimeLimits.ofStore(1));
       borrowed.transaction().applySettings();
       assertFalse(connection.getAutoCommit());
       assertEquals("READ COMMITTED", isolation(connection));
       connection.rollback();
-      borrowed.restore();
+      borrowed.restoreSettings();
       assertTrue(connection.getAutoCommit());
       assertEquals(isolation, connection.getTransactionIsolation());
       assertEquals(timeout, connection.getNetworkTimeout());
@@ -204,11 +204,11 @@ final class TransactionsIT {
     try (Connection connection = database.getConnection()) {
       connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
       Transactions fresh = new Transactions(database);
-      BorrowedConnection borrowed = fresh.lend(connection, TimeLimits.ofStore(1));
+      BorrowedConnection borrowed = fresh.beginOn(connection, TimeLimits.ofStore(1));
       borrowed.transaction().applySettings();
       assertEquals("READ COMMITTED", isolation(connection));
       connection.rollback();
-      borrowed.restore();
+      borrowed.restoreSettings();
       connection.setAutoCommit(false);
       assertEquals("REPEATABLE READ", isolation(connection));
     }

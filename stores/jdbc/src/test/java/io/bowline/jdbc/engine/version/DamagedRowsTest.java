@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.version;
 
-import static io.bowline.testkit.engine.Mutations.accepted;
+import static io.bowline.testkit.engine.Mutations.tryParse;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -31,10 +31,10 @@ class DamagedRowsTest {
             .header("a", "b")
             .appendHeader("c", new byte[] {-2})
             .text("body");
-    mutations.ofBytes(
+    mutations.checkByteVariants(
         OutboxCodec.encode(valid),
         bytes ->
-            accepted(
+            tryParse(
                     () -> OutboxCodec.decode(bytes),
                     IllegalArgumentException.class,
                     IllegalStateException.class)
@@ -50,21 +50,21 @@ class DamagedRowsTest {
 
   @Test
   void acceptedRangesOfAVersionGuardAreWrittenAndReadUnchanged() {
-    mutations.ofText(
+    mutations.checkTextVariants(
         "3-5,8-8,20-409",
         text ->
-            accepted(() -> NumberRanges.read(text), IllegalArgumentException.class)
-                .map(read -> read.with(6, 7).without(21))
-                .ifPresent(ranges -> assertEquals(ranges, NumberRanges.read(ranges.text()))));
+            tryParse(() -> NumberRanges.parse(text), IllegalArgumentException.class)
+                .map(read -> read.withRange(6, 7).without(21))
+                .ifPresent(ranges -> assertEquals(ranges, NumberRanges.parse(ranges.format()))));
   }
 
   @Test
   void aDamagedAddressIsShownWithoutItsPassword() {
-    mutations.ofText(
+    mutations.checkTextVariants(
         "//a.example:3306/shop",
         text ->
             assertFalse(
-                RedactedAddress.bare("jdbc:mariadb:" + text + "?user=a&password=secret")
+                RedactedAddress.redactUrl("jdbc:mariadb:" + text + "?user=a&password=secret")
                     .contains("secret")));
   }
 }

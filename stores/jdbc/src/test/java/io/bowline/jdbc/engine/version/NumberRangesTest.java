@@ -18,17 +18,18 @@ final class NumberRangesTest {
 
   @Test
   void rangesThatTouchAreOne() {
-    NumberRanges ranges = NumberRanges.NONE.with(5, 6).with(1, 2).with(9, 9).with(3, 4);
-    assertEquals("1-6,9-9", ranges.text());
-    assertEquals("1-9", ranges.with(7, 8).text());
-    assertEquals("1-6,9-9", ranges.with(8, 7).text(), "nothing");
+    NumberRanges ranges =
+        NumberRanges.NONE.withRange(5, 6).withRange(1, 2).withRange(9, 9).withRange(3, 4);
+    assertEquals("1-6,9-9", ranges.format());
+    assertEquals("1-9", ranges.withRange(7, 8).format());
+    assertEquals("1-6,9-9", ranges.withRange(8, 7).format(), "nothing");
   }
 
   @Test
   void theTextIsReadAsItWasWritten() {
     for (String text : new String[] {"", "1-1", "1-4,7-7,9-9223372036854775807"}) {
-      assertEquals(text, NumberRanges.read(text).text());
-      assertEquals(NumberRanges.read(text), NumberRanges.read(text));
+      assertEquals(text, NumberRanges.parse(text).format());
+      assertEquals(NumberRanges.parse(text), NumberRanges.parse(text));
     }
   }
 
@@ -46,21 +47,21 @@ final class NumberRangesTest {
           numbers.remove(from);
         } else {
           long to = from + random.nextLong(4) - 1;
-          ranges = ranges.with(from, to);
+          ranges = ranges.withRange(from, to);
           LongStream.rangeClosed(from, to).forEach(numbers::add);
         }
-        assertSame(numbers, NumberRanges.read(ranges.text()));
+        assertSame(numbers, NumberRanges.parse(ranges.format()));
       }
     }
   }
 
   private static void assertSame(NavigableSet<Long> numbers, NumberRanges ranges) {
     for (long n = 1; n < 45; n++) {
-      assertEquals(numbers.contains(n), ranges.has(n), n + " of " + ranges + ", seed " + SEED);
-      assertTrue(ranges.hasAll(n, n - 1));
+      assertEquals(numbers.contains(n), ranges.contains(n), n + " of " + ranges + ", seed " + SEED);
+      assertTrue(ranges.containsAll(n, n - 1));
       assertEquals(
           numbers.contains(n) && numbers.contains(n + 1) && numbers.contains(n + 2),
-          ranges.hasAll(n, n + 2),
+          ranges.containsAll(n, n + 2),
           () -> "seed " + SEED);
     }
   }
@@ -68,26 +69,27 @@ final class NumberRangesTest {
   @Test
   void theLowestRangesAreJoinedOnlyUpToTheLastNumber() {
     NumberRanges many = NumberRanges.NONE;
-    for (long n = 1; n <= 2 * NumberRanges.MOST + 4; n += 2) {
-      many = many.with(n, n);
+    for (long n = 1; n <= 2 * NumberRanges.MAX_RANGES + 4; n += 2) {
+      many = many.withRange(n, n);
     }
-    NumberRanges behind = many.bounded(1_000);
-    assertTrue(behind.text().startsWith("1-5,7-7,"), behind.text());
-    assertTrue(behind.has(2L * NumberRanges.MOST + 3));
-    NumberRanges ahead = many.bounded(2);
-    assertTrue(ahead.text().startsWith("1-1,3-3,"), ahead.text());
-    assertEquals(2L * NumberRanges.MOST - 1, ahead.ranges().get(NumberRanges.MOST - 1).to());
-    assertEquals(NumberRanges.MOST, ahead.ranges().size());
+    NumberRanges behind = many.limitRangeCount(1_000);
+    assertTrue(behind.format().startsWith("1-5,7-7,"), behind.format());
+    assertTrue(behind.contains(2L * NumberRanges.MAX_RANGES + 3));
+    NumberRanges ahead = many.limitRangeCount(2);
+    assertTrue(ahead.format().startsWith("1-1,3-3,"), ahead.format());
+    assertEquals(
+        2L * NumberRanges.MAX_RANGES - 1, ahead.ranges().get(NumberRanges.MAX_RANGES - 1).to());
+    assertEquals(NumberRanges.MAX_RANGES, ahead.ranges().size());
   }
 
   @Test
   void theLongestTextFitsItsColumn() {
     NumberRanges many = NumberRanges.NONE;
-    for (int i = 0; i <= NumberRanges.MOST; i++) {
+    for (int i = 0; i <= NumberRanges.MAX_RANGES; i++) {
       long from = Long.MAX_VALUE - 10L * i - 5;
-      many = many.with(from, from + 1);
+      many = many.withRange(from, from + 1);
     }
-    String text = many.bounded(Long.MAX_VALUE).text();
+    String text = many.limitRangeCount(Long.MAX_VALUE).format();
     assertTrue(text.length() <= 1_300, () -> text.length() + " characters");
   }
 }

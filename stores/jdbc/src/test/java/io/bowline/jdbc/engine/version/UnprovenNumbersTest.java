@@ -14,7 +14,7 @@ final class UnprovenNumbersTest {
   private static final long RESENT_MILLIS = 60_000;
 
   private final UnprovenNumbers numbers =
-      UnprovenNumbers.NONE.upTo(
+      UnprovenNumbers.NONE.catchUpWith(
           new VersionState(epoch(APPLIED), 2, NumberRanges.NONE, 0, 0, 0), APPLIED);
 
   private static long epoch(long opened) {

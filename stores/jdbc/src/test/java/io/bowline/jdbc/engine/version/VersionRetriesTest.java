@@ -41,24 +41,26 @@ final class VersionRetriesTest {
     boolean handles(Call call) {
       now += random.nextInt(4) == 0 ? random.nextLong(1_000) : 0;
       KeyNumber number = new KeyNumber(call.number(), 0, false);
-      Step step = rule.of(state, number, 1, now, retries.isLowest(call), NumberRanges.NONE);
+      Step step =
+          rule.decide(state, number, 1, now, retries.isLowestWaiting(call), NumberRanges.NONE);
       if (step.verdict() == Verdict.WAIT) {
-        state = step.next();
-        retries.deferred(call);
+        state = step.nextState();
+        retries.recordDeferred(call);
         return false;
       }
-      if (step.verdict().applies()) {
+      if (step.verdict().callsHandler()) {
         List<Call> passed =
             waiting.stream()
-                .filter(other -> state.last() < other.number() && other.number() < call.number())
+                .filter(
+                    other -> state.lastNumber() < other.number() && other.number() < call.number())
                 .toList();
         assertEquals(List.of(), passed, () -> call + " at " + state);
       }
-      if (step.verdict().applies() && call.number() % 7 == 0) {
-        retries.failed(call);
+      if (step.verdict().callsHandler() && call.number() % 7 == 0) {
+        retries.recordFailed(call);
       } else {
-        state = step.next();
-        retries.ended(call);
+        state = step.nextState();
+        retries.recordCompleted(call);
       }
       return true;
     }
@@ -105,19 +107,19 @@ final class VersionRetriesTest {
   @Test
   void theLowestStaysSoWhileItsAttemptsFail() {
     VersionRetries retries = new VersionRetries();
-    retries.deferred(call(0, 6, 0));
-    retries.failed(call(0, 6, 0));
-    assertTrue(retries.isLowest(call(0, 6, 0)));
+    retries.recordDeferred(call(0, 6, 0));
+    retries.recordFailed(call(0, 6, 0));
+    assertTrue(retries.isLowestWaiting(call(0, 6, 0)));
   }
 
   @Test
   void theLeastRecentKeyIsForgottenAtTheLimit() {
     VersionRetries retries = new VersionRetries();
-    retries.deferred(call(0, 2, 0));
-    for (int number = 1; number <= VersionRetries.MOST + 1; number++) {
-      retries.deferred(call(1, number, number));
+    retries.recordDeferred(call(0, 2, 0));
+    for (int number = 1; number <= VersionRetries.MAX_TRACKED_NUMBERS + 1; number++) {
+      retries.recordDeferred(call(1, number, number));
     }
-    assertFalse(retries.isLowest(call(0, 2, 0)));
-    assertTrue(retries.isLowest(call(1, 1, 1)));
+    assertFalse(retries.isLowestWaiting(call(0, 2, 0)));
+    assertTrue(retries.isLowestWaiting(call(1, 1, 1)));
   }
 }

@@ -70,7 +70,7 @@ final class VersionRulePropertiesTest {
 
     /** Whether it is settled: it took effect, or never will. */
     boolean deliver(KeyNumber number) {
-      Step step = rule.of(state, number, 1, now, true, NumberRanges.NONE);
+      Step step = rule.decide(state, number, 1, now, true, NumberRanges.NONE);
       switch (step.verdict()) {
         case APPLY, APPLY_PAST_HOLE -> {
           if (random.nextInt(4) == 0) {
@@ -81,10 +81,10 @@ final class VersionRulePropertiesTest {
         case USED -> assertTrue(applied.contains(number.sequence()), this::reported);
         case LATE -> {
           assertTrue(!applied.contains(number.sequence()), this::reported);
-          assertTrue(number.sequence() < state.last(), this::reported);
+          assertTrue(number.sequence() < state.lastNumber(), this::reported);
         }
         case WAIT, MISSING -> {
-          state = step.next();
+          state = step.nextState();
           return false;
         }
         default -> throw new AssertionError(reported());
@@ -101,7 +101,7 @@ final class VersionRulePropertiesTest {
         assertTrue(explained, () -> hole + " was passed over: " + reported());
       }
       applied.add(number);
-      state = VersionStateText.copy(step.next());
+      state = VersionStateText.copy(step.nextState());
     }
 
     String reported() {
@@ -114,11 +114,11 @@ final class VersionRulePropertiesTest {
     static VersionState copy(VersionState state) {
       return new VersionState(
           state.epoch(),
-          state.last(),
-          NumberRanges.read(state.without().text()),
-          state.waitsFirst(),
-          state.waitsLast(),
-          state.waitsSince());
+          state.lastNumber(),
+          NumberRanges.parse(state.skippedNumbers().format()),
+          state.lowestWaiting(),
+          state.highestWaiting(),
+          state.waitingSinceMillis());
     }
   }
 
@@ -179,7 +179,7 @@ final class VersionRulePropertiesTest {
       KeyNumber highest = model.sent.get(model.sent.size() - 1);
       assertTrue(applied.contains(highest.sequence()), model::reported);
       for (KeyNumber number : model.sent) {
-        boolean late = model.state.without().has(number.sequence());
+        boolean late = model.state.skippedNumbers().contains(number.sequence());
         assertTrue(late != applied.contains(number.sequence()), model::reported);
       }
     }

@@ -25,8 +25,8 @@ final class VersionRuleTest {
   private long now = 1_000;
 
   private Verdict takes(VersionRule rule, KeyNumber number, long epoch) {
-    Step step = rule.of(state, number, epoch, now, true, NumberRanges.NONE);
-    state = step.next();
+    Step step = rule.decide(state, number, epoch, now, true, NumberRanges.NONE);
+    state = step.nextState();
     return step.verdict();
   }
 
@@ -40,15 +40,15 @@ final class VersionRuleTest {
     assertEquals(Verdict.USED, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
     assertEquals(Verdict.USED, takes(STRICT, 1));
-    assertEquals(2, state.last());
+    assertEquals(2, state.lastNumber());
   }
 
   @Test
   void aHigherOneWaitsForThoseBetween() {
     assertEquals(Verdict.WAIT, takes(STRICT, 3));
     assertEquals(Verdict.WAIT, takes(STRICT, 2));
-    assertEquals(2, state.waitsFirst());
-    assertEquals(3, state.waitsLast());
+    assertEquals(2, state.lowestWaiting());
+    assertEquals(3, state.highestWaiting());
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
     assertEquals(Verdict.APPLY, takes(STRICT, 3));
@@ -106,7 +106,7 @@ final class VersionRuleTest {
     assertEquals(Verdict.APPLY, takes(STRICT, 3));
     assertEquals(Verdict.APPLY, takes(STRICT, 5));
     assertEquals(Verdict.APPLY, takes(STRICT, 6));
-    assertEquals("2-2,4-4", state.without().text());
+    assertEquals("2-2,4-4", state.skippedNumbers().format());
   }
 
   @Test
@@ -117,7 +117,7 @@ final class VersionRuleTest {
     assertEquals(Verdict.USED, takes(STRICT, 2));
     assertEquals(Verdict.APPLY, takes(STRICT, 3));
     assertEquals(Verdict.APPLY, takes(STRICT, 4));
-    assertEquals(NumberRanges.NONE, state.without());
+    assertEquals(NumberRanges.NONE, state.skippedNumbers());
   }
 
   @Test
@@ -161,11 +161,11 @@ final class VersionRuleTest {
   void eachEpochHasARowUnlessNumbersGoThrough() {
     KeyOfSource one = new KeyOfSource("orders", "shop", 1, "user-7");
     KeyOfSource next = new KeyOfSource("orders", "shop", 2, "user-7");
-    assertFalse(Arrays.equals(STRICT.row(one, "g"), STRICT.row(next, "g")));
-    assertTrue(Arrays.equals(THROUGH.row(one, "g"), THROUGH.row(next, "g")));
-    assertFalse(Arrays.equals(THROUGH.row(one, "g"), THROUGH.row(one, "h")));
+    assertFalse(Arrays.equals(STRICT.rowKey(one, "g"), STRICT.rowKey(next, "g")));
+    assertTrue(Arrays.equals(THROUGH.rowKey(one, "g"), THROUGH.rowKey(next, "g")));
+    assertFalse(Arrays.equals(THROUGH.rowKey(one, "g"), THROUGH.rowKey(one, "h")));
     KeyOfSource other = new KeyOfSource("orders", "web", 1, "user-7");
-    assertFalse(Arrays.equals(THROUGH.row(one, "g"), THROUGH.row(other, "g")));
+    assertFalse(Arrays.equals(THROUGH.rowKey(one, "g"), THROUGH.rowKey(other, "g")));
   }
 
   @Test
@@ -207,6 +207,8 @@ final class VersionRuleTest {
     now += 1_000_000;
     assertEquals(
         Verdict.WAIT,
-        LENIENT.of(state, new KeyNumber(3, 0, false), 1, now, false, NumberRanges.NONE).verdict());
+        LENIENT
+            .decide(state, new KeyNumber(3, 0, false), 1, now, false, NumberRanges.NONE)
+            .verdict());
   }
 }

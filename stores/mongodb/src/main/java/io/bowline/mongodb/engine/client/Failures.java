@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.mongodb.engine.client;
 
-import static com.mongodb.client.model.Filters.in;
-
 import com.mongodb.MongoException;
 import com.mongodb.MongoNodeIsRecoveringException;
 import com.mongodb.MongoNotPrimaryException;
@@ -22,34 +20,34 @@ public final class Failures {
    * The error codes for a write conflict, a lock that was not granted, and a collection newer than
    * the snapshot.
    */
-  private static final Set<Integer> LOST = Set.of(112, 24, 246);
+  private static final Set<Integer> CONFLICT_CODES = Set.of(112, 24, 246);
 
   /** The error codes for a full disk and for blocked writes. */
-  private static final Set<Integer> UNABLE = Set.of(14_031, 371);
+  private static final Set<Integer> UNABLE_TO_WRITE_CODES = Set.of(14_031, 371);
 
   /** The longest chain of causes that is followed, since it may be circular. */
-  private static final int DEEPEST = 16;
+  private static final int MAX_CAUSE_DEPTH = 16;
 
   private Failures() {}
 
   /** Finds the first exception of the driver among a failure and its causes. */
-  public static Optional<MongoException> in(Throwable failure) {
+  public static Optional<MongoException> findMongoException(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-        .limit(DEEPEST)
+        .limit(MAX_CAUSE_DEPTH)
         .filter(MongoException.class::isInstance)
         .map(MongoException.class::cast)
         .findFirst();
   }
 
-  public static Cause causeOf(Throwable failure) {
-    MongoException mongo = in(failure).orElse(null);
+  public static Cause classify(Throwable failure) {
+    MongoException mongo = findMongoException(failure).orElse(null);
     if (mongo == null) {
       return Cause.OTHER;
     }
-    if (LOST.contains(mongo.getCode())) {
+    if (CONFLICT_CODES.contains(mongo.getCode())) {
       return Cause.LOST;
     }
-    if (UNABLE.contains(mongo.getCode())) {
+    if (UNABLE_TO_WRITE_CODES.contains(mongo.getCode())) {
       return Cause.UNABLE;
     }
     boolean broken =
@@ -66,8 +64,8 @@ public final class Failures {
    * The failure of the driver, if it says that the server has aborted the transaction earlier: in a
    * failover, at its time limit, or after a failed write.
    */
-  public static Optional<MongoException> aborted(Throwable failure) {
-    return in(failure).filter(mongo -> mongo.getCode() == NO_SUCH_TRANSACTION);
+  public static Optional<MongoException> findServerAbort(Throwable failure) {
+    return findMongoException(failure).filter(mongo -> mongo.getCode() == NO_SUCH_TRANSACTION);
   }
 
   /** Says why the server aborts a transaction, which its error does not. */
@@ -80,13 +78,13 @@ public final class Failures {
   }
 
   /** Whether an operation names an index that does not exist. */
-  static boolean lacksIndex(MongoException failure) {
+  static boolean isMissingIndex(MongoException failure) {
     return String.valueOf(failure.getMessage()).contains("hint provided does not correspond");
   }
 
   /** Whether nothing was committed, and the whole transaction may be repeated. */
   static boolean isTransient(Throwable failure) {
-    return in(failure)
+    return findMongoException(failure)
         .filter(mongo -> mongo.hasErrorLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL))
         .isPresent();
   }

@@ -42,33 +42,33 @@ public final class Mongo {
   private static final Logger log = LoggerFactory.getLogger(Mongo.class);
 
   /** How long an operation or a transaction of a store may take: 7 s. */
-  public static final Duration TIMEOUT = Duration.ofSeconds(7);
+  public static final Duration OPERATION_TIMEOUT = Duration.ofSeconds(7);
 
   private static final String MAJORITY = "majority";
-  private static final String LIFETIME = "transactionLifetimeLimitSeconds";
-  private static final Duration USUAL_LIFETIME = Duration.ofSeconds(60);
-  private static final int OLDEST_WIRE_VERSION = 17;
+  private static final String TRANSACTION_LIFETIME_PARAMETER = "transactionLifetimeLimitSeconds";
+  private static final Duration DEFAULT_TRANSACTION_LIFETIME = Duration.ofSeconds(60);
+  private static final int MIN_WIRE_VERSION = 17;
   private static final int NOT_IN_STABLE_API = 323;
   private static final int SNAPSHOT_TOO_OLD = 239;
-  private static final int SNAPSHOT_ATTEMPTS = 3;
+  private static final int MAX_SNAPSHOT_ATTEMPTS = 3;
 
   /** How often the collections are checked, since tests and restores drop them: every minute. */
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
 
   private final MongoClient client;
-  private final String name;
-  private final List<Schema> needed;
-  private final MongoDatabase joined;
-  private final MongoDatabase timed;
+  private final String databaseName;
+  private final List<Schema> requiredCollections;
+  private final MongoDatabase databaseWithoutTimeout;
+  private final MongoDatabase databaseWithTimeout;
 
   /** The latest time of the cluster that a write or a snapshot of this object has seen. */
-  private final LongAccumulator latest = new LongAccumulator(Mongo::later, 0);
+  private final LongAccumulator latestClusterTime = new LongAccumulator(Mongo::laterClusterTime, 0);
 
   /** When the collections are to be checked again, as a time of {@link System#nanoTime}. */
-  private final AtomicLong nextCheck = new AtomicLong();
+  private final AtomicLong nextCheckNanos = new AtomicLong();
 
-  private volatile boolean checked;
-  private volatile boolean defaultIsMajority;
+  private volatile boolean firstCheckPassed;
+  private volatile boolean defaultWriteConcernIsMajority;
 
   /** A server that cannot be used, or collections that are missing. */
   public static final class Refusal extends IllegalStateException {
@@ -80,33 +80,34 @@ public final class Mongo {
   }
 
   /** Wraps a database for a store that needs these collections, without contacting the server. */
-  public Mongo(MongoClient client, String name, Schema... needed) {
+  public Mongo(MongoClient client, String databaseName, Schema... needed) {
     this.client = client;
-    this.name = name;
-    this.needed = List.of(needed);
-    this.joined =
+    this.databaseName = databaseName;
+    this.requiredCollections = List.of(needed);
+    this.databaseWithoutTimeout =
         client
-            .getDatabase(name)
+            .getDatabase(databaseName)
             .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
             .withReadPreference(ReadPreference.primary())
             .withReadConcern(ReadConcern.MAJORITY)
             .withWriteConcern(WriteConcern.MAJORITY);
-    this.timed = joined.withTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    this.databaseWithTimeout =
+        databaseWithoutTimeout.withTimeout(OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   /** Reaches this database for a store that needs other collections. */
-  public Mongo with(Schema... others) {
-    return new Mongo(client, name, others);
+  public Mongo withRequiredCollections(Schema... others) {
+    return new Mongo(client, databaseName, others);
   }
 
   /** A collection for operations outside a transaction. */
   public MongoCollection<Document> collection(Schema which) {
-    return timed.getCollection(which.collection());
+    return databaseWithTimeout.getCollection(which.collectionName());
   }
 
   /** A collection for operations in a transaction, whose settings apply. */
-  public MongoCollection<Document> inTransaction(Schema which) {
-    return joined.getCollection(which.collection());
+  public MongoCollection<Document> collectionForTransaction(Schema which) {
+    return databaseWithoutTimeout.getCollection(which.collectionName());
   }
 
   public ClientSession startSession() {
@@ -114,11 +115,12 @@ public final class Mongo {
   }
 
   /** Creates all collections and indexes that are missing. */
-  public void create() {
-    call(
+  public void createCollections() {
+    runOperation(
         "Creating Bowline's collections",
         () -> {
-          Arrays.stream(Schema.values()).forEach(one -> one.create(joined));
+          Arrays.stream(Schema.values())
+              .forEach(one -> one.createIfMissing(databaseWithoutTimeout));
           return true;
         });
   }
@@ -130,10 +132,10 @@ public final class Mongo {
    * @throws MongoStoreException if one fails
    * @throws Refusal if the database cannot be used
    */
-  public <T> T call(String what, Supplier<T> work) {
+  public <T> T runOperation(String what, Supplier<T> work) {
     try {
-      check();
-      return runWithIndexes(work);
+      checkSetupIfDue();
+      return runRestoringIndexes(work);
     } catch (MongoException failure) {
       String remedy =
           failure.getCode() == SNAPSHOT_TOO_OLD
@@ -141,16 +143,16 @@ public final class Mongo {
               : "";
       throw new MongoStoreException(
           "%s in MongoDB's database %s failed: %s%s"
-              .formatted(what, name, failure.getMessage(), remedy),
+              .formatted(what, databaseName, failure.getMessage(), remedy),
           failure);
     }
   }
 
-  private <T> T runWithIndexes(Supplier<T> work) {
+  private <T> T runRestoringIndexes(Supplier<T> work) {
     try {
       return work.get();
     } catch (MongoException failure) {
-      if (!Failures.lacksIndex(failure)) {
+      if (!Failures.isMissingIndex(failure)) {
         throw failure;
       }
       restoreCollections();
@@ -158,63 +160,64 @@ public final class Mongo {
     }
   }
 
-  /** As {@link #call}, with writes that every later {@link #snapshot} must show. */
-  public <T> T write(String what, Function<ClientSession, T> work) {
-    return call(
+  /** As {@link #runOperation}, with writes that every later {@link #readSnapshot} must show. */
+  public <T> T runWrite(String what, Function<ClientSession, T> work) {
+    return runOperation(
         what,
         () -> {
           try (ClientSession session = startSession()) {
             T result = work.apply(session);
             BsonTimestamp time = session.getOperationTime();
-            latest.accumulate(time == null ? 0 : time.getValue());
+            latestClusterTime.accumulate(time == null ? 0 : time.getValue());
             return result;
           }
         });
   }
 
-  /** As {@link #write}, in a transaction that is repeated after conflicts. */
-  public <T> T transaction(String what, Function<ClientSession, T> work) {
-    return write(what, session -> Transactions.run(session, TIMEOUT, work::apply));
+  /** As {@link #runWrite}, in a transaction that is repeated after conflicts. */
+  public <T> T runTransaction(String what, Function<ClientSession, T> work) {
+    return runWrite(
+        what, session -> Transactions.runWithRetries(session, OPERATION_TIMEOUT, work::apply));
   }
 
   /**
-   * As {@link #call}, with reads that all see the same state, which no failover can undo. A primary
-   * that is new, or that has been replaced, may offer an older state than an earlier call has seen;
-   * that is refused.
+   * As {@link #runOperation}, with reads that all see the same state, which no failover can undo. A
+   * primary that is new, or that has been replaced, may offer an older state than an earlier call
+   * has seen; that is refused.
    */
-  public <T> T snapshot(String what, Function<ClientSession, T> work) {
-    return call(
+  public <T> T readSnapshot(String what, Function<ClientSession, T> work) {
+    return runOperation(
         what,
         () -> {
-          for (int attempt = 0; attempt < SNAPSHOT_ATTEMPTS; attempt++) {
-            long least = latest.get();
+          for (int attempt = 0; attempt < MAX_SNAPSHOT_ATTEMPTS; attempt++) {
+            long least = latestClusterTime.get();
             try (ClientSession session =
                 client.startSession(ClientSessionOptions.builder().snapshot(true).build())) {
               T result = work.apply(session);
               BsonTimestamp time = session.getSnapshotTimestamp();
-              if (time == null || later(least, time.getValue()) == time.getValue()) {
-                latest.accumulate(time == null ? 0 : time.getValue());
+              if (time == null || laterClusterTime(least, time.getValue()) == time.getValue()) {
+                latestClusterTime.accumulate(time == null ? 0 : time.getValue());
                 return result;
               }
             }
           }
-          latest.reset(); // the cluster may have been restored with an earlier clock
+          latestClusterTime.reset(); // the cluster may have been restored with an earlier clock
           throw new MongoClientException(
               "the primary returned an outdated state, as during a failover");
         });
   }
 
-  private static long later(long one, long other) {
+  private static long laterClusterTime(long one, long other) {
     return Long.compareUnsigned(one, other) > 0 ? one : other;
   }
 
   /** The server's time in milliseconds since 1970. */
-  public long now() {
-    return hello().getDate("localTime").toInstant().toEpochMilli();
+  public long queryNowMillis() {
+    return runHelloCommand().getDate("localTime").toInstant().toEpochMilli();
   }
 
-  private Document hello() {
-    return timed.runCommand(new Document("hello", 1), ReadPreference.primary());
+  private Document runHelloCommand() {
+    return databaseWithTimeout.runCommand(new Document("hello", 1), ReadPreference.primary());
   }
 
   /**
@@ -225,7 +228,7 @@ public final class Mongo {
   public void requireMajority(ClientSession session, String refusal) {
     WriteConcern concern = session.getTransactionOptions().getWriteConcern();
     Object named = concern == null ? null : concern.getWObject();
-    if (named == null && defaultIsMajority) {
+    if (named == null && defaultWriteConcernIsMajority) {
       return;
     }
     String w = named == null ? defaultWriteConcern().orElse(MAJORITY) : named.toString();
@@ -235,19 +238,19 @@ public final class Mongo {
               .formatted(refusal, named == null ? "the server's default" : "the", w));
     }
     if (named == null) {
-      defaultIsMajority = true;
+      defaultWriteConcernIsMajority = true;
     }
   }
 
   /** The {@code w} of writes that name no concern; empty if the account may not read it. */
   private Optional<String> defaultWriteConcern() {
     try {
-      Document answer = askAdmin(new Document("getDefaultRWConcern", 1));
+      Document answer = runAdminCommand(new Document("getDefaultRWConcern", 1));
       return Optional.of(
           String.valueOf(answer.get("defaultWriteConcern", new Document("w", 1)).get("w")));
     } catch (MongoCommandException failure) {
       log.debug("The default write concern could not be read", failure);
-      Document hello = hello(); // with arbiters, the default write concern is w=1
+      Document hello = runHelloCommand(); // with arbiters, the default write concern is w=1
       return hello.containsKey("arbiters") ? Optional.of("1") : Optional.empty();
     }
   }
@@ -255,19 +258,22 @@ public final class Mongo {
   /** How long the server lets a transaction live; its default if that cannot be read. */
   public Duration transactionLifetime() {
     try {
-      Document answer = askAdmin(new Document("getParameter", 1).append(LIFETIME, 1));
-      return Duration.ofSeconds(answer.get(LIFETIME, Number.class).longValue());
+      Document answer =
+          runAdminCommand(
+              new Document("getParameter", 1).append(TRANSACTION_LIFETIME_PARAMETER, 1));
+      return Duration.ofSeconds(
+          answer.get(TRANSACTION_LIFETIME_PARAMETER, Number.class).longValue());
     } catch (MongoException failure) {
-      log.debug("{} could not be read", LIFETIME, failure);
-      return USUAL_LIFETIME;
+      log.debug("{} could not be read", TRANSACTION_LIFETIME_PARAMETER, failure);
+      return DEFAULT_TRANSACTION_LIFETIME;
     }
   }
 
-  private Document askAdmin(Document command) {
+  private Document runAdminCommand(Document command) {
     return client
         .getDatabase("admin")
         .withCodecRegistry(MongoClientSettings.getDefaultCodecRegistry())
-        .withTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+        .withTimeout(OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .runCommand(command);
   }
 
@@ -277,14 +283,15 @@ public final class Mongo {
    *
    * @throws Refusal if they cannot be used
    */
-  public void check() {
+  public void checkSetupIfDue() {
     long now = System.nanoTime();
-    long due = nextCheck.get();
-    if (!checked) {
-      checkFirst();
-      nextCheck.set(now + CHECK_INTERVAL.toNanos());
-      checked = true;
-    } else if (now - due >= 0 && nextCheck.compareAndSet(due, now + CHECK_INTERVAL.toNanos())) {
+    long due = nextCheckNanos.get();
+    if (!firstCheckPassed) {
+      checkServerAndCollections();
+      nextCheckNanos.set(now + CHECK_INTERVAL.toNanos());
+      firstCheckPassed = true;
+    } else if (now - due >= 0
+        && nextCheckNanos.compareAndSet(due, now + CHECK_INTERVAL.toNanos())) {
       try {
         restoreCollections();
       } catch (MongoException | Refusal failure) { // the caller's own operation may still work
@@ -303,49 +310,50 @@ public final class Mongo {
       return;
     }
     try {
-      missing.forEach(one -> one.create(timed));
+      missing.forEach(one -> one.createIfMissing(databaseWithTimeout));
     } catch (MongoCommandException refused) {
       log.debug("Collections of {} could not be created", this, refused);
-      throw lacks(missing);
+      throw missingCollectionsError(missing);
     }
     log.warn(
         "{} had lost the collections {} or their indexes, which are now created again",
         this,
-        names(missing));
+        collectionNames(missing));
   }
 
   private List<Schema> missingCollections() {
-    return needed.stream().filter(one -> !one.existsIn(timed)).toList();
+    return requiredCollections.stream().filter(one -> !one.existsIn(databaseWithTimeout)).toList();
   }
 
-  private static List<String> names(List<Schema> collections) {
-    return collections.stream().map(Schema::collection).toList();
+  private static List<String> collectionNames(List<Schema> collections) {
+    return collections.stream().map(Schema::collectionName).toList();
   }
 
-  private Refusal lacks(List<Schema> missing) {
+  private Refusal missingCollectionsError(List<Schema> missing) {
     return new Refusal(
         "MongoDB's database %s lacks the collections %s, or their indexes. Create them with MongoSchema.create(client, \"%1$s\")"
-            .formatted(name, names(missing)));
+            .formatted(databaseName, collectionNames(missing)));
   }
 
-  private void checkFirst() {
-    Document hello = hello();
+  private void checkServerAndCollections() {
+    Document hello = runHelloCommand();
     boolean router = "isdbgrid".equals(hello.getString("msg"));
     if (!hello.containsKey("setName") && !router) {
       throw new Refusal(
           "MongoDB's database %s is on a standalone server, which has no transactions. Run it as a replica set: start mongod with --replSet rs0, and call rs.initiate() once. One node is enough"
-              .formatted(name));
+              .formatted(databaseName));
     }
-    if (hello.getInteger("maxWireVersion", 0) < OLDEST_WIRE_VERSION) {
+    if (hello.getInteger("maxWireVersion", 0) < MIN_WIRE_VERSION) {
       throw new Refusal(
-          "MongoDB's database %s is on a server older than 6.0: upgrade it".formatted(name));
+          "MongoDB's database %s is on a server older than 6.0: upgrade it"
+              .formatted(databaseName));
     }
     List<Schema> missing = missingCollections();
     if (!missing.isEmpty()) {
-      throw lacks(missing);
+      throw missingCollectionsError(missing);
     }
     if (router) {
-      needed.forEach(this::requireUnsharded);
+      requiredCollections.forEach(this::requireUnsharded);
     }
   }
 
@@ -354,23 +362,23 @@ public final class Mongo {
    * whole shard key.
    */
   private void requireUnsharded(Schema one) {
-    if (statistics(one).getBoolean("sharded", false)) {
+    if (readCollectionStats(one).getBoolean("sharded", false)) {
       throw new Refusal(
           "The collection %s of MongoDB's database %s is sharded, but Bowline's collections must each be on one shard: unshard it. Your own collections may be sharded"
-              .formatted(one.collection(), name));
+              .formatted(one.collectionName(), databaseName));
     }
   }
 
-  private Document statistics(Schema one) {
+  private Document readCollectionStats(Schema one) {
     try {
-      return timed.runCommand(new Document("collStats", one.collection()));
+      return databaseWithTimeout.runCommand(new Document("collStats", one.collectionName()));
     } catch (MongoCommandException failure) {
       if (failure.getErrorCode() != NOT_IN_STABLE_API) {
         throw failure;
       }
       throw new Refusal(
           "MongoDB's database %s is on a sharded cluster, where Bowline must check that its collections are not sharded. The client may not send the command collStats for that, since its Stable API is strict: turn off strict in its ServerApi"
-              .formatted(name));
+              .formatted(databaseName));
     }
   }
 
@@ -378,20 +386,20 @@ public final class Mongo {
    * A pipeline for the distinct values of a field, each as the {@code _id} of a document. Unlike
    * the command {@code distinct}, it is in the Stable API.
    */
-  public static List<Bson> distinct(String field, Bson filter) {
+  public static List<Bson> distinctPipeline(String field, Bson filter) {
     return List.of(Aggregates.match(filter), Aggregates.group("$" + field));
   }
 
   /** The distinct texts in a field of the documents that match a filter, sorted. */
-  public Set<String> texts(Schema which, String field, Bson filter) {
+  public Set<String> findDistinctTexts(Schema which, String field, Bson filter) {
     return collection(which)
-        .aggregate(distinct(field, filter))
+        .aggregate(distinctPipeline(field, filter))
         .map(group -> group.getString("_id"))
         .into(new TreeSet<>());
   }
 
   /** The bytes of a binary field. */
-  public static byte[] bytes(Document document, String field) {
+  public static byte[] readBytes(Document document, String field) {
     return document.get(field, Binary.class).getData();
   }
 
@@ -406,17 +414,17 @@ public final class Mongo {
   }
 
   /** An update pipeline that sets these fields. */
-  public static List<Document> set(Document fields) {
+  public static List<Document> setFieldsPipeline(Document fields) {
     return List.of(new Document("$set", fields));
   }
 
   /** Whether the other object uses the same database of the same client. */
-  public boolean isSameAs(Mongo other) {
-    return client.equals(other.client) && name.equals(other.name);
+  public boolean isSameDatabase(Mongo other) {
+    return client.equals(other.client) && databaseName.equals(other.databaseName);
   }
 
   @Override
   public String toString() {
-    return "MongoDB's database " + name;
+    return "MongoDB's database " + databaseName;
   }
 }

@@ -17,62 +17,64 @@ import java.util.concurrent.TimeUnit;
 public enum Schema {
   OUTBOX(
       "bowline_outbox",
-      index(Schema.BY_LANE, "outbox", "lane", "id", "messageId"),
+      ascendingIndex(Schema.LANE_INDEX, "outbox", "lane", "id", "messageId"),
       new IndexModel(
           Indexes.ascending("outbox", "line", "id"),
-          new IndexOptions().name(Schema.PARKED_BY_KEY).partialFilterExpression(lt("lane", 0)))),
-  LANES("bowline_outbox_lane", index("by_outbox", "outbox")),
-  RELAYS("bowline_outbox_relay", expiring("aliveUntil", Duration.ofMinutes(10))),
-  PARKED("bowline_outbox_parked", index("by_age", "outbox", "parkedAt")),
+          new IndexOptions()
+              .name(Schema.PARKED_ROWS_INDEX)
+              .partialFilterExpression(lt("lane", 0)))),
+  LANES("bowline_outbox_lane", ascendingIndex("by_outbox", "outbox")),
+  RELAYS("bowline_outbox_relay", ttlIndex("aliveUntil", Duration.ofMinutes(10))),
+  PARKED("bowline_outbox_parked", ascendingIndex("by_age", "outbox", "parkedAt")),
   KEY_SEQUENCES("bowline_key_sequence"),
-  INBOX("bowline_inbox", expiring("expiresAt", Duration.ZERO)),
-  GAP_LANES("bowline_gap_lane", index("by_group", "group")),
-  GAP_CHAINS("bowline_gap_chain", index("by_lane", "lane", "open")),
-  PLACEMENTS("bowline_placement", index("by_owner", "owner"));
+  INBOX("bowline_inbox", ttlIndex("expiresAt", Duration.ZERO)),
+  GAP_LANES("bowline_gap_lane", ascendingIndex("by_group", "group")),
+  GAP_CHAINS("bowline_gap_chain", ascendingIndex("by_lane", "lane", "open")),
+  PLACEMENTS("bowline_placement", ascendingIndex("by_owner", "owner"));
 
   /** The index of the outbox by which lanes are read. It alone shows which rows a relay knows. */
-  public static final String BY_LANE = "by_lane";
+  public static final String LANE_INDEX = "by_lane";
 
   /** The index of the outbox that has only the messages of parked keys. */
-  public static final String PARKED_BY_KEY = "parked_by_key";
+  public static final String PARKED_ROWS_INDEX = "parked_by_key";
 
   private static final int NAMESPACE_EXISTS = 48;
 
-  private final String collection;
+  private final String collectionName;
 
   @SuppressWarnings("ImmutableEnumChecker") // nothing changes the models
   private final List<IndexModel> indexes;
 
-  Schema(String collection, IndexModel... indexes) {
-    this.collection = collection;
+  Schema(String collectionName, IndexModel... indexes) {
+    this.collectionName = collectionName;
     this.indexes = List.of(indexes);
   }
 
-  private static IndexModel index(String name, String... fields) {
+  private static IndexModel ascendingIndex(String name, String... fields) {
     return new IndexModel(Indexes.ascending(fields), new IndexOptions().name(name));
   }
 
-  private static IndexModel expiring(String field, Duration after) {
+  private static IndexModel ttlIndex(String field, Duration after) {
     return new IndexModel(
         Indexes.ascending(field),
         new IndexOptions().name("expiry").expireAfter(after.toSeconds(), TimeUnit.SECONDS));
   }
 
-  public String collection() {
-    return collection;
+  public String collectionName() {
+    return collectionName;
   }
 
   /** Creates the collection and its indexes, if they are missing. */
-  void create(MongoDatabase database) {
+  void createIfMissing(MongoDatabase database) {
     try {
-      database.createCollection(collection);
+      database.createCollection(collectionName);
     } catch (MongoCommandException failure) {
       if (failure.getErrorCode() != NAMESPACE_EXISTS) {
         throw failure;
       }
     }
     if (!indexes.isEmpty()) {
-      database.getCollection(collection).createIndexes(indexes);
+      database.getCollection(collectionName).createIndexes(indexes);
     }
   }
 
@@ -80,7 +82,7 @@ public enum Schema {
   boolean existsIn(MongoDatabase database) {
     List<String> names =
         database
-            .getCollection(collection)
+            .getCollection(collectionName)
             .listIndexes()
             .map(index -> index.getString("name"))
             .into(new ArrayList<>());

@@ -25,20 +25,20 @@ public final class Transactions {
   private static final Logger log = LoggerFactory.getLogger(Transactions.class);
 
   /** How often a commit is tried while its result stays unknown. */
-  private static final int COMMITS = 3;
+  private static final int MAX_COMMIT_ATTEMPTS = 3;
 
   /**
    * Work is given up after the server has aborted its transaction this often, which is more than a
    * failover causes.
    */
-  private static final int ABORTS = 5;
+  private static final int MAX_SERVER_ABORTS = 5;
 
-  private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(2);
-  private static final int MOST_DOUBLINGS = 6;
+  private static final long BASE_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final int MAX_BACKOFF_DOUBLINGS = 6;
 
   /** The work of one transaction. */
   public interface Work<T, E extends Exception> {
-    T in(ClientSession session) throws E;
+    T runIn(ClientSession session) throws E;
   }
 
   private Transactions() {}
@@ -47,16 +47,16 @@ public final class Transactions {
    * Runs work and commits it. If the server aborts the transaction, the work is repeated within the
    * given time.
    */
-  public static <T, E extends Exception> T run(
+  public static <T, E extends Exception> T runWithRetries(
       ClientSession session, Duration within, Work<T, E> work) throws E {
     long begun = System.nanoTime();
     int aborts = 0;
     for (int attempt = 1; ; attempt++) {
       try {
-        return once(session, within, work);
+        return runAndCommit(session, within, work);
       } catch (RuntimeException failure) {
-        MongoException aborted = Failures.aborted(failure).orElse(null);
-        if (aborted != null && ++aborts == ABORTS) {
+        MongoException aborted = Failures.findServerAbort(failure).orElse(null);
+        if (aborted != null && ++aborts == MAX_SERVER_ABORTS) {
           MongoException explained =
               new MongoException(
                   aborted.getCode(), Failures.explainAbort("The transaction"), aborted);
@@ -66,7 +66,7 @@ public final class Transactions {
         }
         if (!Failures.isTransient(failure)
             || System.nanoTime() - begun > within.toNanos()
-            || !pause(attempt)) {
+            || !backOff(attempt)) {
           throw failure;
         }
       }
@@ -74,7 +74,7 @@ public final class Transactions {
   }
 
   /** Runs work and commits it, or aborts it if it throws. */
-  public static <T, E extends Exception> T once(
+  public static <T, E extends Exception> T runAndCommit(
       ClientSession session, Duration timeout, Work<T, E> work) throws E {
     session.startTransaction(
         TransactionOptions.builder()
@@ -85,12 +85,12 @@ public final class Transactions {
             .build());
     T result;
     try {
-      result = whole(session, work);
+      result = runInOpenTransaction(session, work);
     } catch (Throwable failure) {
-      abort(session);
+      abortQuietly(session);
       throw failure;
     }
-    commit(session);
+    commitWithRetries(session);
     return result;
   }
 
@@ -99,9 +99,10 @@ public final class Transactions {
    *
    * @throws IllegalStateException if the work has ended it
    */
-  public static <T, E extends Exception> T whole(ClientSession session, Work<T, E> work) throws E {
+  public static <T, E extends Exception> T runInOpenTransaction(
+      ClientSession session, Work<T, E> work) throws E {
     long number = session.getServerSession().getTransactionNumber();
-    T result = work.in(session);
+    T result = work.runIn(session);
     if (!session.hasActiveTransaction()
         || session.getServerSession().getTransactionNumber() != number) {
       throw new IllegalStateException(
@@ -111,7 +112,7 @@ public final class Transactions {
     return result;
   }
 
-  private static void abort(ClientSession session) {
+  private static void abortQuietly(ClientSession session) {
     try {
       if (session.hasActiveTransaction()) {
         session.abortTransaction();
@@ -138,11 +139,11 @@ public final class Transactions {
    * A view of a session for a manager that gives up a commit without an answer. The transaction may
    * then stay open for a minute, and its message would wait for it.
    */
-  public static ClientSession repeatingCommits(ClientSession session) {
+  public static ClientSession withCommitRetries(ClientSession session) {
     InvocationHandler calls =
         (proxy, method, arguments) -> {
           if (method.getName().equals("commitTransaction")) {
-            commit(session);
+            commitWithRetries(session);
             return null;
           }
           try {
@@ -156,13 +157,13 @@ public final class Transactions {
             ClientSession.class.getClassLoader(), new Class<?>[] {ClientSession.class}, calls);
   }
 
-  private static void commit(ClientSession session) {
+  private static void commitWithRetries(ClientSession session) {
     for (int attempt = 1; ; attempt++) {
       try {
         session.commitTransaction();
         return;
       } catch (MongoException failure) {
-        if (attempt == COMMITS || !Failures.isUnknownCommit(failure)) {
+        if (attempt == MAX_COMMIT_ATTEMPTS || !Failures.isUnknownCommit(failure)) {
           throw failure;
         }
       }
@@ -170,9 +171,10 @@ public final class Transactions {
   }
 
   /** Waits for a random, growing time after a conflict; false if the thread is interrupted. */
-  public static boolean pause(int conflicts) {
+  public static boolean backOff(int conflicts) {
     LockSupport.parkNanos(
-        ThreadLocalRandom.current().nextLong(FIRST_PAUSE << Math.min(conflicts, MOST_DOUBLINGS)));
+        ThreadLocalRandom.current()
+            .nextLong(BASE_BACKOFF_NANOS << Math.min(conflicts, MAX_BACKOFF_DOUBLINGS)));
     return !Thread.currentThread().isInterrupted();
   }
 }

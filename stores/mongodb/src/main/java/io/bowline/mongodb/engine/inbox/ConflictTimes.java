@@ -19,28 +19,28 @@ final class ConflictTimes {
    * The most messages that are remembered, far more than a consumer holds. Entries pile up only for
    * messages that went to the dead letters or to another member.
    */
-  private static final int MOST = 100_000;
+  private static final int MAX_TRACKED_MESSAGES = 100_000;
 
-  private final Map<ByteBuffer, Duration> times = new BoundedMap<>(MOST);
+  private final Map<ByteBuffer, Duration> timeByMessage = new BoundedMap<>(MAX_TRACKED_MESSAGES);
 
   /** Adds to the conflict time of each message, and returns the longest total among them. */
-  synchronized Duration add(List<Received> messages, Duration time) {
+  synchronized Duration addAndGetLongest(List<Received> messages, Duration time) {
     return messages.stream()
-        .map(ConflictTimes::key)
+        .map(ConflictTimes::messageDigest)
         .distinct()
-        .map(key -> times.merge(key, time, Duration::plus))
+        .map(key -> timeByMessage.merge(key, time, Duration::plus))
         .max(Comparator.naturalOrder())
         .orElse(time);
   }
 
   /** Forgets messages that are processed. */
   synchronized void remove(List<Received> messages) {
-    if (!times.isEmpty()) {
-      messages.forEach(message -> times.remove(key(message)));
+    if (!timeByMessage.isEmpty()) {
+      messages.forEach(message -> timeByMessage.remove(messageDigest(message)));
     }
   }
 
-  private static ByteBuffer key(Received message) {
+  private static ByteBuffer messageDigest(Received message) {
     return ByteBuffer.wrap(NameDigest.of(message.topic(), message.id()));
   }
 }

@@ -30,12 +30,12 @@ import org.bson.Document;
 public final class InboxRecords {
   private final Mongo mongo;
   private final String group;
-  private final Duration kept;
+  private final Duration retention;
 
-  public InboxRecords(Mongo mongo, String group, Duration kept) {
+  public InboxRecords(Mongo mongo, String group, Duration retention) {
     this.mongo = mongo;
     this.group = group;
-    this.kept = kept;
+    this.retention = retention;
   }
 
   private record Entry(Received message, InboxIds ids) {}
@@ -46,26 +46,26 @@ public final class InboxRecords {
    *
    * @return the messages that were not recorded before, in their order
    */
-  List<Received> take(ClientSession session, List<Received> messages) {
+  List<Received> recordNew(ClientSession session, List<Received> messages) {
     List<Entry> entries = messages.stream().map(one -> new Entry(one, InboxIds.of(one))).toList();
-    List<Entry> fresh = insertMissing(session, entries, entry -> entry.ids.own());
-    List<Entry> events = fresh.stream().filter(entry -> entry.ids.event().isPresent()).toList();
+    List<Entry> fresh = insertMissing(session, entries, entry -> entry.ids.ownId());
+    List<Entry> events = fresh.stream().filter(entry -> entry.ids.eventId().isPresent()).toList();
     Set<Entry> newEvents = Collections.newSetFromMap(new IdentityHashMap<>());
-    newEvents.addAll(insertMissing(session, events, entry -> entry.ids.event().orElseThrow()));
+    newEvents.addAll(insertMissing(session, events, entry -> entry.ids.eventId().orElseThrow()));
     return fresh.stream()
-        .filter(entry -> entry.ids.event().isEmpty() || newEvents.contains(entry))
+        .filter(entry -> entry.ids.eventId().isEmpty() || newEvents.contains(entry))
         .map(Entry::message)
         .toList();
   }
 
   /** Whether a committed transaction has recorded one of these messages. */
-  boolean hasAny(List<Received> messages) {
+  boolean isAnyRecorded(List<Received> messages) {
     List<byte[]> keys =
         messages.stream()
             .flatMap(
                 message -> {
                   InboxIds ids = InboxIds.of(message);
-                  return Stream.concat(Stream.of(ids.own()), ids.event().stream())
+                  return Stream.concat(Stream.of(ids.ownId()), ids.eventId().stream())
                       .map(id -> NameDigest.of(message.topic(), group, id));
                 })
             .toList();
@@ -80,7 +80,11 @@ public final class InboxRecords {
     }
     List<UpdateOneModel<Document>> upserts =
         entries.stream().map(entry -> toUpsert(entry.message.topic(), id.apply(entry))).toList();
-    return mongo.inTransaction(Schema.INBOX).bulkWrite(session, upserts).getUpserts().stream()
+    return mongo
+        .collectionForTransaction(Schema.INBOX)
+        .bulkWrite(session, upserts)
+        .getUpserts()
+        .stream()
         .map(BulkWriteUpsert::getIndex)
         .sorted()
         .map(entries::get)
@@ -92,11 +96,14 @@ public final class InboxRecords {
     Document fields =
         new Document("topic", Mongo.literal(topic))
             .append("group", Mongo.literal(group))
-            .append("messageId", Mongo.literal(UserText.shown(id, 255)))
+            .append("messageId", Mongo.literal(UserText.truncateAndEscape(id, 255)))
             .append("doneAt", new Document("$ifNull", List.of("$doneAt", "$$NOW")))
             .append(
-                "expiresAt", new Document("$ifNull", List.of("$expiresAt", Mongo.nowPlus(kept))));
+                "expiresAt",
+                new Document("$ifNull", List.of("$expiresAt", Mongo.nowPlus(retention))));
     return new UpdateOneModel<>(
-        eq(NameDigest.of(topic, group, id)), Mongo.set(fields), new UpdateOptions().upsert(true));
+        eq(NameDigest.of(topic, group, id)),
+        Mongo.setFieldsPipeline(fields),
+        new UpdateOptions().upsert(true));
   }
 }

@@ -37,7 +37,7 @@ public final class InboxRun implements NeededStore {
   private static final Logger log = LoggerFactory.getLogger(InboxRun.class);
 
   /** How long a consumer's start waits for the check of the database: 5 s. */
-  private static final Duration CHECKED_WITHIN = Duration.ofSeconds(5);
+  private static final Duration START_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
   private final Mongo mongo;
   private final InboxRecords records;
@@ -46,11 +46,11 @@ public final class InboxRun implements NeededStore {
   private final LongAdder duplicates = new LongAdder();
 
   /** How many handlers are running inside their transactions. */
-  private final AtomicInteger working = new AtomicInteger();
+  private final AtomicInteger runningHandlers = new AtomicInteger();
 
   /** Processes messages that were not processed before. */
   public interface Work {
-    void in(List<Received> fresh, ClientSession session) throws Exception;
+    void process(List<Received> fresh, ClientSession session) throws Exception;
   }
 
   public InboxRun(Mongo mongo, InboxRecords records, MongoTransactions transactions) {
@@ -63,7 +63,7 @@ public final class InboxRun implements NeededStore {
   public static MongoTransactions ownTransactions(Mongo mongo, Duration timeout) {
     return work -> {
       try (ClientSession session = mongo.startSession()) {
-        Transactions.once(
+        Transactions.runAndCommit(
             session,
             timeout,
             same -> {
@@ -80,7 +80,7 @@ public final class InboxRun implements NeededStore {
    * @throws Postponed if the database is not available, or another transaction holds a document
    * @throws Exception the handler's
    */
-  public void run(List<Received> messages, Work work) throws Exception {
+  public void processOnce(List<Received> messages, Work work) throws Exception {
     long begun = System.nanoTime();
     int conflicts = 0;
     int failures = 0;
@@ -92,13 +92,13 @@ public final class InboxRun implements NeededStore {
         conflictTimes.remove(messages);
         return;
       } catch (Exception failure) {
-        Cause cause = Failures.causeOf(failure);
+        Cause cause = Failures.classify(failure);
         boolean lost = cause == Cause.LOST;
-        presumedFresh = lost && attempt.phase == Phase.HANDLER ? attempt.fresh : List.of();
-        if (!lost && attempt.mayHaveHandledCopy()) {
+        presumedFresh = lost && attempt.phase == Phase.HANDLER ? attempt.newMessages : List.of();
+        if (!lost && attempt.mayHaveHandledDuplicate()) {
           continue; // the failure may be the handler's answer to its own earlier effect
         }
-        if (lost && attempt.recording) {
+        if (lost && attempt.writingRecords) {
           // Another member is processing the message. If that member was killed, its
           // transaction stays open for a minute.
           throw toPostponed(failure);
@@ -106,18 +106,18 @@ public final class InboxRun implements NeededStore {
         // A conflict fails at once instead of waiting, so only time limits its repetitions.
         failures += lost ? 0 : 1;
         Duration since = Duration.ofNanos(System.nanoTime() - begun);
-        Optional<MongoException> aborted = Failures.aborted(failure);
+        Optional<MongoException> aborted = Failures.findServerAbort(failure);
         // An aborted transaction is known not to be committed, and the handler may have caused it.
         Phase phase =
             aborted.isPresent() && attempt.phase == Phase.COMMIT ? Phase.HANDLER : attempt.phase;
         InboxVerdict verdict = InboxVerdict.of(phase, cause, failures, since);
         if (verdict == InboxVerdict.THROW) {
           if (!lost || failure instanceof Postponed) {
-            throw aborted.isPresent() ? explainAbort(aborted.get()) : failure;
+            throw aborted.isPresent() ? abortedTransactionError(aborted.get()) : failure;
           }
-          failIfEndless(conflictTimes.add(messages, since), failure);
+          failIfConflictsPersist(conflictTimes.addAndGetLongest(messages, since), failure);
         }
-        if (verdict != InboxVerdict.AGAIN || !Transactions.pause(++conflicts)) {
+        if (verdict != InboxVerdict.AGAIN || !Transactions.backOff(++conflicts)) {
           throw toPostponed(failure);
         }
         log.debug("{} is repeated", messages, failure);
@@ -136,16 +136,16 @@ public final class InboxRun implements NeededStore {
    * server ends every transaction within one and a half times its lifetime, so a conflict that
    * lasts for twice that time is not one with a transaction that a killed process has left open.
    */
-  private void failIfEndless(Duration conflicts, Exception failure) {
+  private void failIfConflictsPersist(Duration conflicts, Exception failure) {
     if (conflicts.compareTo(mongo.transactionLifetime().multipliedBy(2)) > 0) {
       throw new MongoStoreException(
           "A handler has had write conflicts for %d s, longer than a transaction can live in %s. Probably it writes a document both in the transaction of the inbox and outside it, as with REQUIRES_NEW: write it in only one of them"
               .formatted(conflicts.toSeconds(), mongo),
-          Failures.in(failure).orElseThrow());
+          Failures.findMongoException(failure).orElseThrow());
     }
   }
 
-  private MongoStoreException explainAbort(MongoException aborted) {
+  private MongoStoreException abortedTransactionError(MongoException aborted) {
     return new MongoStoreException(
         Failures.explainAbort("The transaction of the inbox in " + mongo), aborted);
   }
@@ -154,64 +154,66 @@ public final class InboxRun implements NeededStore {
   private final class Attempt {
     private final List<Received> messages;
     private final Work work;
-    private final List<Received> presumedFresh;
+    private final List<Received> presumedNewMessages;
     private Phase phase = Phase.BEFORE;
-    private List<Received> fresh = List.of();
-    private boolean recording;
+    private List<Received> newMessages = List.of();
+    private boolean writingRecords;
 
     /**
-     * @param presumedFresh the messages to handle before they are recorded; empty to record first
+     * @param presumedNewMessages the messages to handle before they are recorded; empty to record
+     *     first
      */
-    Attempt(List<Received> messages, Work work, List<Received> presumedFresh) {
+    Attempt(List<Received> messages, Work work, List<Received> presumedNewMessages) {
       this.messages = messages;
       this.work = work;
-      this.presumedFresh = presumedFresh;
+      this.presumedNewMessages = presumedNewMessages;
     }
 
     /** Whether the handler may have been given a message that another member has processed. */
-    boolean mayHaveHandledCopy() {
+    boolean mayHaveHandledDuplicate() {
       try {
-        return !presumedFresh.isEmpty()
-            && (phase != Phase.HANDLER || records.hasAny(presumedFresh));
+        return !presumedNewMessages.isEmpty()
+            && (phase != Phase.HANDLER || records.isAnyRecorded(presumedNewMessages));
       } catch (MongoException unknown) {
-        log.debug("The records of {} could not be read", presumedFresh, unknown);
+        log.debug("The records of {} could not be read", presumedNewMessages, unknown);
         return true;
       }
     }
 
     void run() throws Exception {
-      mongo.check();
-      transactions.run(session -> Transactions.whole(session, this::in));
-      duplicates.add((long) messages.size() - fresh.size());
-      if (fresh.isEmpty()) {
-        CurrentCall.skipped();
+      mongo.checkSetupIfDue();
+      transactions.run(
+          session -> Transactions.runInOpenTransaction(session, this::recordAndHandle));
+      duplicates.add((long) messages.size() - newMessages.size());
+      if (newMessages.isEmpty()) {
+        CurrentCall.markSkipped();
       }
     }
 
-    private boolean in(ClientSession session) throws Exception {
+    private boolean recordAndHandle(ClientSession session) throws Exception {
       phase = Phase.BEFORE;
       mongo.requireMajority(session, "No message is processed by the inbox");
-      fresh = presumedFresh.isEmpty() ? recordMessages(session) : presumedFresh;
-      if (!fresh.isEmpty()) {
+      newMessages = presumedNewMessages.isEmpty() ? recordMessages(session) : presumedNewMessages;
+      if (!newMessages.isEmpty()) {
         phase = Phase.HANDLER;
-        working.incrementAndGet();
+        runningHandlers.incrementAndGet();
         try {
-          work.in(fresh, session);
+          work.process(newMessages, session);
         } finally {
-          working.decrementAndGet();
+          runningHandlers.decrementAndGet();
         }
       }
       phase = Phase.COMMIT;
-      if (!presumedFresh.isEmpty() && !recordMessages(session).equals(fresh)) {
+      if (!presumedNewMessages.isEmpty() && !recordMessages(session).equals(newMessages)) {
         throw new IllegalStateException("Another member has processed one of " + messages);
       }
       return true;
     }
 
     private List<Received> recordMessages(ClientSession session) {
-      recording = true;
-      List<Received> recorded = records.take(session, messages);
-      recording = false;
+      writingRecords = true;
+      List<Received> recorded = records.recordNew(session, messages);
+      writingRecords = false;
       return recorded;
     }
   }
@@ -228,7 +230,7 @@ public final class InboxRun implements NeededStore {
 
   @Override
   public void probe() {
-    mongo.call("Asking for the time", mongo::now);
+    mongo.runOperation("Asking for the time", mongo::queryNowMillis);
   }
 
   /**
@@ -238,7 +240,7 @@ public final class InboxRun implements NeededStore {
   @Override
   public void checkAtStart() {
     Mongo.Refusal refusal =
-        Threads.checkWithin("bowline-database-check", CHECKED_WITHIN, this::findRefusal)
+        Threads.checkWithin("bowline-database-check", START_CHECK_TIMEOUT, this::findRefusal)
             .orElse(null);
     if (refusal != null) {
       throw new IllegalStateException("The inbox is not started. " + refusal.getMessage(), refusal);
@@ -247,7 +249,7 @@ public final class InboxRun implements NeededStore {
 
   private Optional<Mongo.Refusal> findRefusal() {
     try {
-      mongo.check();
+      mongo.checkSetupIfDue();
       return Optional.empty();
     } catch (Mongo.Refusal refusal) {
       return Optional.of(refusal);
@@ -259,7 +261,7 @@ public final class InboxRun implements NeededStore {
    * the database count as running for the consumer, but not here.
    */
   @Override
-  public boolean explains(Standstill standstill) {
-    return working.get() == 0;
+  public boolean canExplain(Standstill standstill) {
+    return runningHandlers.get() == 0;
   }
 }

@@ -35,43 +35,47 @@ public final class PlacementDocuments implements PlacementStore {
   private final MongoCollection<Document> placements;
 
   public PlacementDocuments(Mongo database) {
-    this.mongo = database.with(Schema.PLACEMENTS);
+    this.mongo = database.withRequiredCollections(Schema.PLACEMENTS);
     this.placements = mongo.collection(Schema.PLACEMENTS);
   }
 
-  private static String key(Placement.Owner owner) {
+  private static String ownerKey(Placement.Owner owner) {
     return HexFormat.of()
         .formatHex(
             NameDigest.of(
                 owner.isOutbox() ? "outbox" : "group", owner.name(), owner.topic().orElse("")));
   }
 
-  private static Placement placement(Document stored) {
-    return PlacementCodec.read(Mongo.bytes(stored, "state"));
+  private static Placement decodePlacement(Document stored) {
+    return PlacementCodec.read(Mongo.readBytes(stored, "state"));
   }
 
-  private List<Placement> find(String what, Bson filter) {
-    return mongo.call(
+  private List<Placement> findPlacements(String what, Bson filter) {
+    return mongo.runOperation(
         what,
-        () -> placements.find(filter).map(PlacementDocuments::placement).into(new ArrayList<>()));
+        () ->
+            placements
+                .find(filter)
+                .map(PlacementDocuments::decodePlacement)
+                .into(new ArrayList<>()));
   }
 
   @Override
   public List<Placement> read(Placement.Owner owner) {
-    return find("Reading the broker of " + owner, eq("owner", key(owner)));
+    return findPlacements("Reading the broker of " + owner, eq("owner", ownerKey(owner)));
   }
 
   @Override
-  public List<Placement> all() {
-    return find("Reading the brokers of all topics", Filters.empty());
+  public List<Placement> readAll() {
+    return findPlacements("Reading the brokers of all topics", Filters.empty());
   }
 
   @Override
   public boolean replace(@Nullable Placement expected, Placement next) {
-    String owner = key(next.owner());
+    String owner = ownerKey(next.owner());
     Bson id = eq(NameDigest.of(owner, next.topic()));
     Document fields = new Document("owner", owner).append("state", PlacementCodec.write(next));
-    return mongo.call(
+    return mongo.runOperation(
         "Recording the broker of " + next.owner(),
         () -> {
           if (expected == null) {
@@ -82,7 +86,7 @@ public final class PlacementDocuments implements PlacementStore {
           }
           Document found = placements.find(id).first();
           return found != null
-              && placement(found).equals(expected)
+              && decodePlacement(found).equals(expected)
               && placements
                       .updateOne(
                           and(id, eq("state", found.get("state"))), new Document("$set", fields))
@@ -92,13 +96,13 @@ public final class PlacementDocuments implements PlacementStore {
   }
 
   @Override
-  public Map<String, Long> relays() {
-    return mongo.call(
+  public Map<String, Long> countRelaysByOutbox() {
+    return mongo.runOperation(
         "Counting the relays of outboxes",
         () -> {
-          Bson alive = gt("aliveUntil", Date.from(Instant.ofEpochMilli(mongo.now())));
+          Bson alive = gt("aliveUntil", Date.from(Instant.ofEpochMilli(mongo.queryNowMillis())));
           Map<String, Long> relays = new HashMap<>();
-          for (String outbox : mongo.texts(Schema.LANES, "outbox", Filters.empty())) {
+          for (String outbox : mongo.findDistinctTexts(Schema.LANES, "outbox", Filters.empty())) {
             relays.put(
                 outbox,
                 mongo.collection(Schema.RELAYS).countDocuments(and(eq("outbox", outbox), alive)));
@@ -108,11 +112,11 @@ public final class PlacementDocuments implements PlacementStore {
   }
 
   @Override
-  public Optional<String> largerThan(String outbox, String topic, long bytes) {
+  public Optional<String> findMessageLargerThan(String outbox, String topic, long bytes) {
     Bson large =
         Filters.expr(new Document("$gt", List.of(new Document("$binarySize", "$message"), bytes)));
     Bson filter = and(eq("outbox", outbox), gt("lane", -1), eq("topic", topic), large);
-    return mongo.call(
+    return mongo.runOperation(
         "Checking the sizes in outbox " + outbox,
         () ->
             Optional.ofNullable(
@@ -126,15 +130,15 @@ public final class PlacementDocuments implements PlacementStore {
 
   @Override
   public Set<String> topics(String outbox) {
-    return mongo.call(
+    return mongo.runOperation(
         "Listing the topics in outbox " + outbox,
-        () -> mongo.texts(Schema.OUTBOX, "topic", eq("outbox", outbox)));
+        () -> mongo.findDistinctTexts(Schema.OUTBOX, "topic", eq("outbox", outbox)));
   }
 
   /** Two stores are equal if they use the same database. */
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof PlacementDocuments documents && mongo.isSameAs(documents.mongo);
+    return other instanceof PlacementDocuments documents && mongo.isSameDatabase(documents.mongo);
   }
 
   @Override

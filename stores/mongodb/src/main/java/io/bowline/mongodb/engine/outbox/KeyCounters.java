@@ -17,8 +17,9 @@ import org.bson.conversions.Bson;
 
 /** The last number of each key of a source, in the collection {@code bowline_key_sequence}. */
 record KeyCounters(Mongo mongo, String source) {
-  boolean has(ClientSession session, SequenceKey key) {
-    return mongo.inTransaction(Schema.KEY_SEQUENCES).find(session, filterOf(key)).first() != null;
+  boolean hasCounter(ClientSession session, SequenceKey key) {
+    return mongo.collectionForTransaction(Schema.KEY_SEQUENCES).find(session, filterOf(key)).first()
+        != null;
   }
 
   private Bson filterOf(SequenceKey key) {
@@ -26,19 +27,20 @@ record KeyCounters(Mongo mongo, String source) {
   }
 
   /** Adds to the counter of a key, which is created if missing, and returns its new value. */
-  long add(ClientSession session, SequenceKey key, long count) {
+  long addAndGet(ClientSession session, SequenceKey key, long count) {
     Bson update =
         Updates.combine(
             Updates.inc("last", count),
             Updates.setOnInsert("source", source),
             Updates.setOnInsert("topic", key.topic()),
-            Updates.setOnInsert("key", RowDocument.truncate(key.key(), RowDocument.SHOWN)),
+            Updates.setOnInsert(
+                "key", RowDocument.truncate(key.key(), RowDocument.MAX_DISPLAY_CODE_POINTS)),
             Updates.currentDate("usedAt"));
     FindOneAndUpdateOptions options =
         new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER);
     Document counter =
         mongo
-            .inTransaction(Schema.KEY_SEQUENCES)
+            .collectionForTransaction(Schema.KEY_SEQUENCES)
             .findOneAndUpdate(session, filterOf(key), update, options);
     return Objects.requireNonNull(counter).getLong("last");
   }

@@ -44,26 +44,26 @@ import org.bson.types.Binary;
  */
 public final class LaneScan {
   /** The most bytes of a message that is read with its row; larger ones are read separately. */
-  private static final int SMALL = 4_096;
+  private static final int MAX_INLINE_MESSAGE_BYTES = 4_096;
 
   /** Up to this many lanes are read without asking first which of them have rows. */
-  private static final int FEW_LANES = 4;
+  private static final int MAX_LANES_WITHOUT_PROBE = 4;
 
   private static final Document WITHOUT_LARGE_MESSAGES =
       Document.parse(
           "{$project: {_id: 0, id: 1, lane: 1, line: 1, number: 1, messageId: 1, size: 1, message: {$cond: [{$lte: [{$binarySize: '$message'}, %d]}, '$message', '$$REMOVE']}}}"
-              .formatted(SMALL));
+              .formatted(MAX_INLINE_MESSAGE_BYTES));
 
   private static final Document INDEXED_FIELDS =
       Document.parse("{$project: {_id: 0, lane: 1, id: 1, messageId: 1}}");
 
   /** The first rows of a lane that meet a condition. */
-  private record Page(LaneLease lease, int most, Bson condition) {}
+  private record Page(LaneLease lease, int maxRows, Bson condition) {}
 
   /**
    * The rows to return for a lane, and for each parked key the id of its last row that was read.
    */
-  private record Found(List<RowDocument> rows, Map<Binary, Long> parked) {}
+  private record Found(List<RowDocument> rows, Map<Binary, Long> lastIdByParkedKey) {}
 
   private final Mongo mongo;
   private final String outbox;
@@ -82,17 +82,18 @@ public final class LaneScan {
     Map<LaneLease, Long> sums = new HashMap<>();
     Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
     mongo
-        .snapshot("Reading outbox " + outbox, session -> findAndSum(session, seeks, bytes, sums))
+        .readSnapshot(
+            "Reading outbox " + outbox, session -> findRowsAndSumIds(session, seeks, bytes, sums))
         .forEach(
             (lease, found) -> {
-              found.parked.forEach(
-                  (keyDigest, last) -> parking.putAside(lease.lane(), keyDigest, last));
+              found.lastIdByParkedKey.forEach(
+                  (keyDigest, last) -> parking.moveParkedRowsAside(lease.lane(), keyDigest, last));
               read.put(lease, decodeOrPark(lease, found.rows));
             });
     return new LanePages(read, sums);
   }
 
-  private Map<LaneLease, Found> findAndSum(
+  private Map<LaneLease, Found> findRowsAndSumIds(
       ClientSession session, List<LaneSeek> seeks, long bytes, Map<LaneLease, Long> sums) {
     sums.clear(); // drops the sums of an earlier attempt
     Map<LaneLease, Found> found = findPages(session, findUnknownPages(session, seeks), bytes);
@@ -116,40 +117,41 @@ public final class LaneScan {
             session,
             seeks.stream()
                 .filter(seek -> !seek.remainder().known().isEmpty())
-                .map(this::idsUpToKnown)
+                .map(this::idsUpToLastKnownPipeline)
                 .toList());
     List<Page> pages = new ArrayList<>();
     for (LaneSeek seek : seeks) {
       LaneRead read = seek.remainder();
       List<Long> earlier = new ArrayList<>();
       for (Document row : listed.getOrDefault(read.lease().lane(), List.of())) {
-        long id = RowDocument.id(row.get("id", BsonTimestamp.class));
+        long id = RowDocument.toRowId(row.get("id", BsonTimestamp.class));
         String known = read.known().get(id);
         if (known == null || !known.equals(row.get("messageId"))) {
           earlier.add(id);
         }
       }
-      Bson later = read.known().isEmpty() ? Filters.empty() : isAfter(lastKnown(read));
+      Bson later = read.known().isEmpty() ? Filters.empty() : afterIdFilter(lastKnownId(read));
       Bson unknown =
-          earlier.isEmpty() ? later : or(in("id", RowDocument.timestamps(earlier)), later);
-      pages.add(new Page(read.lease(), read.most(), and(isSought(seek), unknown)));
+          earlier.isEmpty() ? later : or(in("id", RowDocument.toTimestamps(earlier)), later);
+      pages.add(new Page(read.lease(), read.most(), and(seekFilter(seek), unknown)));
     }
     return pages;
   }
 
-  private List<Bson> idsUpToKnown(LaneSeek seek) {
+  private List<Bson> idsUpToLastKnownPipeline(LaneSeek seek) {
     LaneRead read = seek.remainder();
-    Bson upToKnown = lte("id", RowDocument.timestamp(lastKnown(read)));
+    Bson upToKnown = lte("id", RowDocument.toTimestamp(lastKnownId(read)));
     int most = (int) Math.min(Integer.MAX_VALUE, (long) read.known().size() + read.most());
-    return pipelineOf(new Page(read.lease(), most, and(isSought(seek), upToKnown)), INDEXED_FIELDS);
+    return pipelineOf(
+        new Page(read.lease(), most, and(seekFilter(seek), upToKnown)), INDEXED_FIELDS);
   }
 
-  private static long lastKnown(LaneRead read) {
+  private static long lastKnownId(LaneRead read) {
     return Collections.max(read.known().keySet());
   }
 
-  private static Bson isSought(LaneSeek seek) {
-    Bson from = seek.from() == 0 ? Filters.empty() : isAfter(seek.from() - 1);
+  private static Bson seekFilter(LaneSeek seek) {
+    Bson from = seek.from() == 0 ? Filters.empty() : afterIdFilter(seek.from() - 1);
     List<byte[]> keyDigests =
         seek.except().stream()
             .map(key -> OutboxMessages.keyDigest(key.topic(), key.key()))
@@ -157,12 +159,13 @@ public final class LaneScan {
     return keyDigests.isEmpty() ? from : and(from, nin("line", keyDigests));
   }
 
-  private static Bson isAfter(long id) {
-    return gt("id", RowDocument.timestamp(id));
+  private static Bson afterIdFilter(long id) {
+    return gt("id", RowDocument.toTimestamp(id));
   }
 
   private Map<LaneLease, Found> findPages(ClientSession session, List<Page> asked, long bytes) {
-    List<Page> pages = asked.size() > FEW_LANES ? skipEmptyLanes(session, asked) : asked;
+    List<Page> pages =
+        asked.size() > MAX_LANES_WITHOUT_PROBE ? skipEmptyLanes(session, asked) : asked;
     Map<Integer, List<RowDocument>> byLane = readFirstRows(session, pages);
     if (byLane.isEmpty()) {
       return Map.of();
@@ -190,9 +193,9 @@ public final class LaneScan {
       for (RowDocument row : all) {
         if (parked.contains(row.keyDigest())) {
           inTheWay.put(row.keyDigest(), row.id());
-        } else if (count == 0 || row.size() <= bytes - size) {
+        } else if (count == 0 || row.bodySizeBytes() <= bytes - size) {
           taken.add(row);
-          size += row.size();
+          size += row.bodySizeBytes();
           count++;
         } else {
           break;
@@ -211,7 +214,7 @@ public final class LaneScan {
 
   private Set<Integer> lanesWithRows(ClientSession session) {
     return rows.aggregate(
-            session, Mongo.distinct("lane", and(eq("outbox", outbox), gt("lane", -1))))
+            session, Mongo.distinctPipeline("lane", and(eq("outbox", outbox), gt("lane", -1))))
         .map(group -> group.getInteger("_id"))
         .into(new HashSet<>());
   }
@@ -240,7 +243,7 @@ public final class LaneScan {
     }
     List<Bson> union = new ArrayList<>(pipelines.get(0));
     for (List<Bson> other : pipelines.subList(1, pipelines.size())) {
-      union.add(Aggregates.unionWith(Schema.OUTBOX.collection(), other));
+      union.add(Aggregates.unionWith(Schema.OUTBOX.collectionName(), other));
     }
     return rows
         .aggregate(session, union)
@@ -252,13 +255,13 @@ public final class LaneScan {
 
   private List<Bson> pipelineOf(Page page, Bson projection) {
     return List.of(
-        Aggregates.match(and(inLane(page.lease.lane()), page.condition)),
+        Aggregates.match(and(laneFilter(page.lease.lane()), page.condition)),
         Aggregates.sort(Sorts.ascending("id")),
-        Aggregates.limit(page.most),
+        Aggregates.limit(page.maxRows),
         projection);
   }
 
-  private Bson inLane(int lane) {
+  private Bson laneFilter(int lane) {
     return and(eq("outbox", outbox), eq("lane", lane));
   }
 
@@ -269,7 +272,9 @@ public final class LaneScan {
       return taken;
     }
     Map<Long, RowDocument> whole = new HashMap<>();
-    rows.find(session, and(inLane(taken.get(0).lane()), in("id", RowDocument.timestamps(large))))
+    rows.find(
+            session,
+            and(laneFilter(taken.get(0).lane()), in("id", RowDocument.toTimestamps(large))))
         .map(RowDocument::of)
         .forEach(row -> whole.put(row.id(), row));
     return taken.stream().map(row -> whole.getOrDefault(row.id(), row)).toList();
@@ -294,7 +299,7 @@ public final class LaneScan {
 
   /** The lanes of a relay that have rows. */
   public List<Integer> findLanesWithRows(OutboxLanes lanes, String relay) {
-    return mongo.snapshot(
+    return mongo.readSnapshot(
         "Querying outbox " + outbox,
         session ->
             lanes.findLeasesOf(relay).stream()
@@ -304,27 +309,28 @@ public final class LaneScan {
   }
 
   public long sumOfIds(int lane, long last) {
-    return mongo.snapshot(
+    return mongo.readSnapshot(
         "Checking lane " + lane + " of outbox " + outbox,
         session -> sumIds(session, lane, last, List.of()));
   }
 
   private long sumIds(ClientSession session, int lane, long last, List<Long> except) {
-    Bson others = except.isEmpty() ? Filters.empty() : nin("id", RowDocument.timestamps(except));
+    Bson others = except.isEmpty() ? Filters.empty() : nin("id", RowDocument.toTimestamps(except));
     List<Bson> pipeline =
         List.of(
-            Aggregates.match(and(inLane(lane), lte("id", RowDocument.timestamp(last)), others)),
+            Aggregates.match(
+                and(laneFilter(lane), lte("id", RowDocument.toTimestamp(last)), others)),
             Document.parse(
                 "{$group: {_id: 0, count: {$sum: 1}, seconds: {$sum: {$tsSecond: '$id'}},"
                     + " increments: {$sum: {$tsIncrement: '$id'}}}}"));
     Document sums = rows.aggregate(session, pipeline).first();
     return sums == null
         ? 0
-        : RowDocument.sum(
-            number(sums, "count"), number(sums, "seconds"), number(sums, "increments"));
+        : RowDocument.sumOfRowIds(
+            readLong(sums, "count"), readLong(sums, "seconds"), readLong(sums, "increments"));
   }
 
-  private static long number(Document document, String field) {
+  private static long readLong(Document document, String field) {
     return document.get(field, Number.class).longValue();
   }
 }

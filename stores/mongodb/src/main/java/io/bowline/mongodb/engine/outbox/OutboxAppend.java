@@ -41,11 +41,11 @@ public final class OutboxAppend {
   public boolean append(ClientSession session, List<Message> messages, @Nullable String source) {
     mongo.requireMajority(session, "Nothing is appended to outbox " + outbox);
     List<Document> rows =
-        messages.stream().map(one -> RowDocument.insertable(outbox, one)).toList();
+        messages.stream().map(one -> RowDocument.toNewDocument(outbox, one)).toList();
     if (source != null) {
       assignNumbers(session, messages, rows, new KeyCounters(mongo, source));
     }
-    mongo.inTransaction(Schema.OUTBOX).insertMany(session, rows);
+    mongo.collectionForTransaction(Schema.OUTBOX).insertMany(session, rows);
     return true;
   }
 
@@ -63,7 +63,7 @@ public final class OutboxAppend {
     }
     byKey.forEach(
         (key, ofKey) -> {
-          long number = counters.add(session, key, ofKey.size()) - ofKey.size();
+          long number = counters.addAndGet(session, key, ofKey.size()) - ofKey.size();
           for (Document row : ofKey) {
             row.put("number", ++number);
           }
@@ -78,12 +78,12 @@ public final class OutboxAppend {
   public void preventCommit(ClientSession session) {
     Document twice = new Document("_id", UUID.randomUUID().toString());
     try {
-      mongo.inTransaction(Schema.OUTBOX).insertMany(session, List.of(twice, twice));
+      mongo.collectionForTransaction(Schema.OUTBOX).insertMany(session, List.of(twice, twice));
     } catch (MongoBulkWriteException expected) {
       log.debug("A transaction is aborted, since its append to outbox {} failed", outbox, expected);
     } catch (MongoException unanswered) {
       log.debug("A transaction is abandoned after its append to {} failed", outbox, unanswered);
-      if (Failures.aborted(unanswered).isEmpty()) {
+      if (Failures.findServerAbort(unanswered).isEmpty()) {
         // The transaction may still be open. The server refuses a transaction number that never
         // began, so the session skips to the next one.
         session.notifyMessageSent();

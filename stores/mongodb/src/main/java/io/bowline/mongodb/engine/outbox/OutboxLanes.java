@@ -37,9 +37,9 @@ import org.bson.conversions.Bson;
  * conditional write, so a relay that freezes leaves no lock behind. Thread-safe.
  */
 public final class OutboxLanes {
-  private static final Date NEVER = Date.from(Instant.EPOCH);
-  private static final Bson RELEASE =
-      Updates.combine(Updates.set("owner", ""), Updates.set("freeAt", NEVER));
+  private static final Date ALREADY_EXPIRED = Date.from(Instant.EPOCH);
+  private static final Bson RELEASE_LEASE =
+      Updates.combine(Updates.set("owner", ""), Updates.set("freeAt", ALREADY_EXPIRED));
 
   private final Mongo mongo;
   private final String outbox;
@@ -57,20 +57,22 @@ public final class OutboxLanes {
     return new LaneLease(lane.getInteger("lane"), lane.getString("owner"), lane.getLong("epoch"));
   }
 
-  private String id(Object name) {
+  private String documentId(Object name) {
     return outbox + " " + name;
   }
 
   /** Matches the document of a lane while this lease is valid. */
-  Bson whileHeld(LaneLease lease) {
-    return and(eq(id(lease.lane())), eq("owner", lease.relay()), eq("epoch", lease.epoch()));
+  Bson validLeaseFilter(LaneLease lease) {
+    return and(
+        eq(documentId(lease.lane())), eq("owner", lease.relay()), eq("epoch", lease.epoch()));
   }
 
-  public Standing beat(String relay, Duration lease) {
-    return mongo.call("Renewing the lanes of outbox " + outbox, () -> renewLeases(relay, lease));
+  public Standing renewLeases(String relay, Duration lease) {
+    return mongo.runOperation(
+        "Renewing the lanes of outbox " + outbox, () -> registerAndRenew(relay, lease));
   }
 
-  private Standing renewLeases(String relay, Duration lease) {
+  private Standing registerAndRenew(String relay, Duration lease) {
     Instant until = registerRelay(relay, lease);
     Instant now = until.minus(lease);
     Instant latest = now.plus(Collections.max(List.of(lease, OutboxRelayBuilder.LONGEST_LEASE)));
@@ -85,7 +87,7 @@ public final class OutboxLanes {
       } else if (!freeAt.isAfter(now)) {
         free++;
       } else if (freeAt.isAfter(latest.plus(lease))) { // the clock went back: shorten the lease
-        lanes.updateOne(whileHeld(toLease(lane)), Updates.min("freeAt", Date.from(latest)));
+        lanes.updateOne(validLeaseFilter(toLease(lane)), Updates.min("freeAt", Date.from(latest)));
       }
     }
     Bson alive =
@@ -98,10 +100,10 @@ public final class OutboxLanes {
 
   /** Whether the relay is registered, and its leases and the counts still match {@code known}. */
   public boolean isUnchanged(String relay, Standing known) {
-    return mongo.call(
+    return mongo.runOperation(
         "Reading the lanes of outbox " + outbox,
         () -> {
-          Instant now = Instant.ofEpochMilli(mongo.now());
+          Instant now = Instant.ofEpochMilli(mongo.queryNowMillis());
           List<String> alive =
               relays
                   .find(and(eq("outbox", outbox), gt("aliveUntil", Date.from(now))))
@@ -113,7 +115,7 @@ public final class OutboxLanes {
                   .map(OutboxLanes::toLease)
                   .toList();
           List<LaneLease> mine = leases.stream().filter(one -> one.relay().equals(relay)).toList();
-          return alive.contains(id(relay))
+          return alive.contains(documentId(relay))
               && known.equals(
                   new Standing(mine, alive.size(), OutboxMessages.LANES - leases.size()));
         });
@@ -126,7 +128,8 @@ public final class OutboxLanes {
     FindOneAndUpdateOptions options =
         new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER);
     return Objects.requireNonNull(
-            relays.findOneAndUpdate(eq(id(relay)), Mongo.set(fields), options))
+            relays.findOneAndUpdate(
+                eq(documentId(relay)), Mongo.setFieldsPipeline(fields), options))
         .getDate("aliveUntil")
         .toInstant();
   }
@@ -144,10 +147,10 @@ public final class OutboxLanes {
               .append("lane", lane)
               .append("owner", "")
               .append("epoch", 0L)
-              .append("freeAt", NEVER);
+              .append("freeAt", ALREADY_EXPIRED);
       missing.add(
           new UpdateOneModel<>(
-              eq(id(lane)), Updates.setOnInsert(first), new UpdateOptions().upsert(true)));
+              eq(documentId(lane)), Updates.setOnInsert(first), new UpdateOptions().upsert(true)));
     }
     lanes.bulkWrite(missing);
     return readLanes();
@@ -157,17 +160,19 @@ public final class OutboxLanes {
     return lanes.find(eq("outbox", outbox)).sort(Sorts.ascending("lane")).into(new ArrayList<>());
   }
 
-  public List<LaneLease> take(String relay, int most, Duration lease) {
-    return mongo.write(
-        "Taking lanes of outbox " + outbox, session -> take(session, relay, most, lease));
+  public List<LaneLease> acquireFreeLanes(String relay, int maxLanes, Duration lease) {
+    return mongo.runWrite(
+        "Taking lanes of outbox " + outbox,
+        session -> acquireFreeLanes(session, relay, maxLanes, lease));
   }
 
-  private List<LaneLease> take(ClientSession session, String relay, int most, Duration lease) {
-    Date now = Date.from(Instant.ofEpochMilli(mongo.now()));
+  private List<LaneLease> acquireFreeLanes(
+      ClientSession session, String relay, int maxLanes, Duration lease) {
+    Date now = Date.from(Instant.ofEpochMilli(mongo.queryNowMillis()));
     List<LaneLease> free =
         readOrCreateLanes().stream()
             .filter(lane -> !lane.getDate("freeAt").toInstant().isAfter(now.toInstant()))
-            .limit(most)
+            .limit(maxLanes)
             .map(OutboxLanes::toLease)
             .toList();
     if (free.isEmpty()) {
@@ -177,17 +182,20 @@ public final class OutboxLanes {
         new Document("owner", Mongo.literal(relay))
             .append("epoch", new Document("$add", List.of("$epoch", 1L)))
             .append("freeAt", Mongo.nowPlus(lease));
-    lanes.updateMany(session, and(lte("freeAt", now), anyOf(free)), Mongo.set(fields));
-    return findValid(
+    lanes.updateMany(
+        session,
+        and(lte("freeAt", now), anyValidLeaseFilter(free)),
+        Mongo.setFieldsPipeline(fields));
+    return findValidLeases(
         free.stream().map(old -> new LaneLease(old.lane(), relay, old.epoch() + 1)).toList());
   }
 
-  private Bson anyOf(Collection<LaneLease> leases) {
-    return or(leases.stream().map(this::whileHeld).toList());
+  private Bson anyValidLeaseFilter(Collection<LaneLease> leases) {
+    return or(leases.stream().map(this::validLeaseFilter).toList());
   }
 
   /** The given leases, without those that are no longer valid. */
-  List<LaneLease> findValid(Collection<LaneLease> leases) {
+  List<LaneLease> findValidLeases(Collection<LaneLease> leases) {
     return readLanes().stream().map(OutboxLanes::toLease).filter(leases::contains).toList();
   }
 
@@ -198,19 +206,20 @@ public final class OutboxLanes {
         .toList();
   }
 
-  public void giveBack(List<LaneLease> leases) {
+  public void releaseLeases(List<LaneLease> leases) {
     if (!leases.isEmpty()) {
-      mongo.call(
-          "Releasing lanes of outbox " + outbox, () -> lanes.updateMany(anyOf(leases), RELEASE));
+      mongo.runOperation(
+          "Releasing lanes of outbox " + outbox,
+          () -> lanes.updateMany(anyValidLeaseFilter(leases), RELEASE_LEASE));
     }
   }
 
-  public void leave(String relay) {
-    mongo.call(
+  public void deregisterRelay(String relay) {
+    mongo.runOperation(
         "Leaving outbox " + outbox,
         () -> {
-          lanes.updateMany(and(eq("outbox", outbox), eq("owner", relay)), RELEASE);
-          return relays.deleteOne(eq(id(relay)));
+          lanes.updateMany(and(eq("outbox", outbox), eq("owner", relay)), RELEASE_LEASE);
+          return relays.deleteOne(eq(documentId(relay)));
         });
   }
 }

@@ -51,39 +51,43 @@ public final class OutboxParking {
   private static final Logger log = LoggerFactory.getLogger(OutboxParking.class);
 
   /** The most code points of a stored reason. */
-  private static final int REASON = 1_000;
+  private static final int MAX_REASON_CODE_POINTS = 1_000;
 
   /** The most rows that one write moves. */
-  private static final int AT_ONCE = 1_000;
+  private static final int MAX_ROWS_PER_MOVE = 1_000;
 
   /** The field that marks a key as being unparked; its value is unique to each unparking. */
-  private static final String RELEASE = "release";
+  private static final String RELEASE_MARKER_FIELD = "release";
 
   private final Mongo mongo;
   private final String outbox;
   private final OutboxLanes lanes;
-  private final MongoCollection<Document> keys;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final MongoCollection<Document> parkedKeys;
+  private final OncePerMinute warningLimiter = new OncePerMinute();
 
   public OutboxParking(Mongo mongo, String outbox, OutboxLanes lanes) {
     this.mongo = mongo;
     this.outbox = outbox;
     this.lanes = lanes;
-    this.keys = mongo.collection(Schema.PARKED);
+    this.parkedKeys = mongo.collection(Schema.PARKED);
   }
 
   /** The document id of a parked key; has the outbox name, since digests repeat across outboxes. */
-  private String id(Binary keyDigest) {
+  private String documentId(Binary keyDigest) {
     return outbox + " " + HexFormat.of().formatHex(keyDigest.getData());
   }
 
   /** The digests of the parked keys among the given ones. */
   Set<Binary> findParkedAmong(ClientSession session, List<Binary> keyDigests) {
-    if (keys.find(session, eq("outbox", outbox)).projection(Projections.include("_id")).first()
+    if (parkedKeys
+            .find(session, eq("outbox", outbox))
+            .projection(Projections.include("_id"))
+            .first()
         == null) {
       return Set.of();
     }
-    return keys.find(session, in("_id", keyDigests.stream().map(this::id).distinct().toList()))
+    return parkedKeys
+        .find(session, in("_id", keyDigests.stream().map(this::documentId).distinct().toList()))
         .map(key -> key.get("line", Binary.class))
         .into(new HashSet<>());
   }
@@ -92,7 +96,7 @@ public final class OutboxParking {
   public boolean park(LaneLease lease, OutboxRow row, String reason) {
     Message message = row.message();
     Binary keyDigest = new Binary(OutboxMessages.keyDigest(message));
-    return park(
+    return parkIfLeaseHeld(
         lease,
         row.id(),
         keyDigest,
@@ -107,14 +111,16 @@ public final class OutboxParking {
   void parkUnreadable(LaneLease lease, RowDocument row, String failure) {
     String reason =
         "The document of message %s in bowline_outbox cannot be read: %s. A newer version may have written it, so first upgrade this relay and unpark. Otherwise correct it, or drop it, which loses the message"
-            .formatted(UserText.shown(row.messageId(), RowDocument.SHOWN), failure);
+            .formatted(
+                UserText.truncateAndEscape(row.messageId(), RowDocument.MAX_DISPLAY_CODE_POINTS),
+                failure);
     Bson itself =
         and(
             eq("outbox", outbox),
             eq("lane", row.lane()),
-            eq("id", RowDocument.timestamp(row.id())));
+            eq("id", RowDocument.toTimestamp(row.id())));
     Document names =
-        mongo.call(
+        mongo.runOperation(
             "Reading outbox " + outbox,
             () ->
                 mongo
@@ -123,7 +129,7 @@ public final class OutboxParking {
                     .projection(Projections.include("topic", "key"))
                     .first());
     if (names != null
-        && park(
+        && parkIfLeaseHeld(
             lease,
             row.id(),
             row.keyDigest(),
@@ -133,29 +139,29 @@ public final class OutboxParking {
                 names.getString("key"),
                 row.messageId(),
                 reason))
-        && warnings.allows("unreadable")) {
+        && warningLimiter.allows("unreadable")) {
       log.warn("A key of outbox {} is parked. {}. Logged at most once a minute", outbox, reason);
     }
   }
 
-  private boolean park(LaneLease lease, long id, Binary keyDigest, Document fields) {
+  private boolean parkIfLeaseHeld(LaneLease lease, long id, Binary keyDigest, Document fields) {
     boolean held =
-        mongo.transaction(
+        mongo.runTransaction(
             "Parking a key of outbox " + outbox,
             session -> {
               // This write makes the transaction conflict with a concurrent takeover of the lane.
               if (mongo
-                      .inTransaction(Schema.LANES)
-                      .updateOne(session, lanes.whileHeld(lease), Updates.inc("parked", 1))
+                      .collectionForTransaction(Schema.LANES)
+                      .updateOne(session, lanes.validLeaseFilter(lease), Updates.inc("parked", 1))
                       .getMatchedCount()
                   == 0) {
                 return false;
               }
-              insert(session, keyDigest, fields);
+              insertIfAbsent(session, keyDigest, fields);
               return true;
             });
     if (held) {
-      putAside(lease.lane(), keyDigest, id);
+      moveParkedRowsAside(lease.lane(), keyDigest, id);
     }
     return held;
   }
@@ -164,8 +170,8 @@ public final class OutboxParking {
   public boolean park(String topic, String key, String reason) {
     Document fields = parkedKeyFields(Lanes.of(key, OutboxMessages.LANES), topic, key, "", reason);
     Binary keyDigest = new Binary(OutboxMessages.keyDigest(topic, key));
-    return mongo.transaction(
-        "Parking a key of outbox " + outbox, session -> insert(session, keyDigest, fields));
+    return mongo.runTransaction(
+        "Parking a key of outbox " + outbox, session -> insertIfAbsent(session, keyDigest, fields));
   }
 
   private Document parkedKeyFields(
@@ -173,24 +179,24 @@ public final class OutboxParking {
     return new Document("outbox", outbox)
         .append("lane", lane)
         .append("topic", topic)
-        .append("key", RowDocument.truncate(key, RowDocument.SHOWN))
-        .append("messageId", RowDocument.truncate(messageId, RowDocument.SHOWN))
-        .append("reason", RowDocument.truncate(reason, REASON));
+        .append("key", RowDocument.truncate(key, RowDocument.MAX_DISPLAY_CODE_POINTS))
+        .append("messageId", RowDocument.truncate(messageId, RowDocument.MAX_DISPLAY_CODE_POINTS))
+        .append("reason", RowDocument.truncate(reason, MAX_REASON_CODE_POINTS));
   }
 
-  private boolean insert(ClientSession session, Binary keyDigest, Document fields) {
-    MongoCollection<Document> parked = mongo.inTransaction(Schema.PARKED);
+  private boolean insertIfAbsent(ClientSession session, Binary keyDigest, Document fields) {
+    MongoCollection<Document> parked = mongo.collectionForTransaction(Schema.PARKED);
     if (parked
             .updateOne(
                 session,
-                eq(id(keyDigest)),
+                eq(documentId(keyDigest)),
                 Updates.setOnInsert(fields.append("line", keyDigest)),
                 new UpdateOptions().upsert(true))
             .getUpsertedId()
         == null) {
       return false;
     }
-    parked.updateOne(session, eq(id(keyDigest)), Updates.currentDate("parkedAt"));
+    parked.updateOne(session, eq(documentId(keyDigest)), Updates.currentDate("parkedAt"));
     return true;
   }
 
@@ -199,29 +205,29 @@ public final class OutboxParking {
    *
    * @param lastId later rows stay, so that no backlog of other keys is scanned
    */
-  void putAside(int lane, Binary keyDigest, long lastId) {
+  void moveParkedRowsAside(int lane, Binary keyDigest, long lastId) {
     Bson ofKey =
         and(
             eq("outbox", outbox),
             eq("lane", lane),
             eq("line", keyDigest),
-            lte("id", RowDocument.timestamp(lastId)));
+            lte("id", RowDocument.toTimestamp(lastId)));
     boolean parked =
-        mongo.transaction(
+        mongo.runTransaction(
             "Moving the messages of a parked key of outbox " + outbox,
             session -> {
               if (!lockParkedKey(session, keyDigest, Filters.empty())) {
                 return false;
               }
-              MongoCollection<Document> rows = mongo.inTransaction(Schema.OUTBOX);
+              MongoCollection<Document> rows = mongo.collectionForTransaction(Schema.OUTBOX);
               List<Object> first =
-                  ids(
+                  documentIds(
                       rows.find(session, ofKey)
                           .sort(Sorts.ascending("id"))
                           .projection(Projections.include("_id"))
-                          .limit(AT_ONCE));
+                          .limit(MAX_ROWS_PER_MOVE));
               rows.updateMany(
-                  session, in("_id", first), Updates.set("lane", RowDocument.parkedLane(lane)));
+                  session, in("_id", first), Updates.set("lane", RowDocument.parkingLaneOf(lane)));
               return true;
             });
     if (!parked) {
@@ -229,7 +235,7 @@ public final class OutboxParking {
     }
   }
 
-  private static List<Object> ids(MongoIterable<Document> rows) {
+  private static List<Object> documentIds(MongoIterable<Document> rows) {
     return rows.map(row -> row.get("_id")).into(new ArrayList<>());
   }
 
@@ -238,9 +244,10 @@ public final class OutboxParking {
    * it did. A transaction that changes the key's document then conflicts with this one.
    */
   boolean lockParkedKey(ClientSession session, Binary keyDigest, Bson condition) {
-    Bson parked = and(eq(id(keyDigest)), Filters.exists(RELEASE, false), condition);
+    Bson parked =
+        and(eq(documentId(keyDigest)), Filters.exists(RELEASE_MARKER_FIELD, false), condition);
     return mongo
-            .inTransaction(Schema.PARKED)
+            .collectionForTransaction(Schema.PARKED)
             .updateOne(session, parked, Updates.inc("changes", 1))
             .getMatchedCount()
         > 0;
@@ -252,75 +259,89 @@ public final class OutboxParking {
    */
   void beginRelease(ClientSession session, Binary keyDigest) {
     mongo
-        .inTransaction(Schema.PARKED)
-        .updateOne(session, eq(id(keyDigest)), Updates.set(RELEASE, UUID.randomUUID().toString()));
+        .collectionForTransaction(Schema.PARKED)
+        .updateOne(
+            session,
+            eq(documentId(keyDigest)),
+            Updates.set(RELEASE_MARKER_FIELD, UUID.randomUUID().toString()));
   }
 
   /** Moves a marked key's rows back and deletes its document; false if the key is not marked. */
   boolean completeRelease(Binary keyDigest) {
-    return mongo.write(
+    return mongo.runWrite(
         "Unparking in outbox " + outbox,
         session -> {
           Document key =
-              keys.find(session, and(eq(id(keyDigest)), Filters.exists(RELEASE))).first();
+              parkedKeys
+                  .find(
+                      session, and(eq(documentId(keyDigest)), Filters.exists(RELEASE_MARKER_FIELD)))
+                  .first();
           if (key == null) {
             return false;
           }
           MongoCollection<Document> rows = mongo.collection(Schema.OUTBOX);
-          for (List<Object> some = findSomeRowsAside(session, keyDigest);
+          for (List<Object> some = findNextRowsToMoveBack(session, keyDigest);
               !some.isEmpty();
-              some = findSomeRowsAside(session, keyDigest)) {
+              some = findNextRowsToMoveBack(session, keyDigest)) {
             rows.updateMany(session, in("_id", some), Updates.set("lane", key.getInteger("lane")));
           }
-          keys.deleteOne(session, and(eq(id(keyDigest)), eq(RELEASE, key.getString(RELEASE))));
+          parkedKeys.deleteOne(
+              session,
+              and(
+                  eq(documentId(keyDigest)),
+                  eq(RELEASE_MARKER_FIELD, key.getString(RELEASE_MARKER_FIELD))));
           return true;
         });
   }
 
-  private List<Object> findSomeRowsAside(ClientSession session, Binary keyDigest) {
-    return ids(
+  private List<Object> findNextRowsToMoveBack(ClientSession session, Binary keyDigest) {
+    return documentIds(
         mongo
             .collection(Schema.OUTBOX)
-            .find(session, rowsMovedAside(keyDigest))
-            .hintString(Schema.PARKED_BY_KEY)
+            .find(session, movedAsideFilter(keyDigest))
+            .hintString(Schema.PARKED_ROWS_INDEX)
             .projection(Projections.include("_id"))
-            .limit(AT_ONCE));
+            .limit(MAX_ROWS_PER_MOVE));
   }
 
   /** Matches the rows of a key that were moved aside. */
-  Bson rowsMovedAside(Binary keyDigest) {
+  Bson movedAsideFilter(Binary keyDigest) {
     return and(eq("outbox", outbox), eq("line", keyDigest), lt("lane", 0));
   }
 
   /** The lane of a parked key. */
   Optional<Integer> findLane(ClientSession session, Binary keyDigest) {
     return Optional.ofNullable(
-            mongo.inTransaction(Schema.PARKED).find(session, eq(id(keyDigest))).first())
+            mongo
+                .collectionForTransaction(Schema.PARKED)
+                .find(session, eq(documentId(keyDigest)))
+                .first())
         .map(key -> key.getInteger("lane"));
   }
 
-  public List<Parked> parked(int most) {
-    return most < 1 ? List.of() : find(eq("outbox", outbox), most);
+  public List<Parked> listParked(int maxKeys) {
+    return maxKeys < 1 ? List.of() : findParkedMatching(eq("outbox", outbox), maxKeys);
   }
 
-  public Optional<Parked> find(Binary keyDigest) {
-    return find(eq(id(keyDigest)), 1).stream().findFirst();
+  public Optional<Parked> findParked(Binary keyDigest) {
+    return findParkedMatching(eq(documentId(keyDigest)), 1).stream().findFirst();
   }
 
-  private List<Parked> find(Bson filter, int most) {
-    return mongo.call(
+  private List<Parked> findParkedMatching(Bson filter, int most) {
+    return mongo.runOperation(
         "Reading the parked keys of outbox " + outbox,
         () ->
-            keys.find(filter)
+            parkedKeys
+                .find(filter)
                 .sort(Sorts.ascending("parkedAt"))
                 .limit(most)
-                .map(OutboxParking::parkedKey)
+                .map(OutboxParking::toParked)
                 .into(new ArrayList<>()));
   }
 
-  private static Parked parkedKey(Document key) {
+  private static Parked toParked(Document key) {
     return new Parked(
-        HexFormat.of().formatHex(Mongo.bytes(key, "line")),
+        HexFormat.of().formatHex(Mongo.readBytes(key, "line")),
         key.getString("topic"),
         key.getString("key"),
         key.getString("messageId"),

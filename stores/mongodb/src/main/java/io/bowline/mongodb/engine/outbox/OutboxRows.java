@@ -46,28 +46,29 @@ public final class OutboxRows {
   }
 
   /** The names of all outboxes, sorted. The server reads one index entry for each. */
-  public static List<String> outboxes(Mongo mongo) {
-    return mongo.call(
+  public static List<String> listOutboxNames(Mongo mongo) {
+    return mongo.runOperation(
         "Listing the outboxes",
         () -> {
           Set<String> names = new TreeSet<>();
           for (Schema one : List.of(Schema.LANES, Schema.OUTBOX, Schema.PARKED)) {
-            names.addAll(mongo.texts(one, "outbox", Filters.empty()));
+            names.addAll(mongo.findDistinctTexts(one, "outbox", Filters.empty()));
           }
           return List.copyOf(names);
         });
   }
 
   /** Deletes confirmed rows by their ids alone; returns the leases that are no longer valid. */
-  public Set<LaneLease> finish(Map<LaneLease, List<Long>> confirmed) {
-    return delete(confirmed, ids -> in("id", RowDocument.timestamps(ids)));
+  public Set<LaneLease> deleteByIds(Map<LaneLease, List<Long>> confirmed) {
+    return deleteForValidLeases(confirmed, ids -> in("id", RowDocument.toTimestamps(ids)));
   }
 
-  /** As {@link #finish}, but only rows that still hold confirmed messages. */
-  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
-    return delete(
+  /** As {@link #deleteByIds}, but only rows that still hold confirmed messages. */
+  public Set<LaneLease> deleteIfUnchanged(Map<LaneLease, Map<Long, String>> confirmed) {
+    return deleteForValidLeases(
         confirmed,
-        ids -> and(in("id", RowDocument.timestamps(ids.keySet())), in("messageId", ids.values())));
+        ids ->
+            and(in("id", RowDocument.toTimestamps(ids.keySet())), in("messageId", ids.values())));
   }
 
   /**
@@ -75,23 +76,24 @@ public final class OutboxRows {
    * would keep open for a minute. A takeover after the check is harmless, since the deleted
    * messages are confirmed.
    */
-  private <T> Set<LaneLease> delete(Map<LaneLease, T> confirmed, Function<T, Bson> filter) {
-    return mongo.write(
+  private <T> Set<LaneLease> deleteForValidLeases(
+      Map<LaneLease, T> confirmed, Function<T, Bson> filter) {
+    return mongo.runWrite(
         "Deleting sent messages of outbox " + outbox,
         session -> {
           Set<LaneLease> lost = new HashSet<>(confirmed.keySet());
           List<DeleteManyModel<Document>> deletions = new ArrayList<>();
-          for (LaneLease lease : lanes.findValid(confirmed.keySet())) {
+          for (LaneLease lease : lanes.findValidLeases(confirmed.keySet())) {
             lost.remove(lease);
             // The rows may have been moved aside, if an operator parked their key.
-            Bson lane = in("lane", lease.lane(), RowDocument.parkedLane(lease.lane()));
+            Bson lane = in("lane", lease.lane(), RowDocument.parkingLaneOf(lease.lane()));
             deletions.add(
                 new DeleteManyModel<>(
                     and(
                         eq("outbox", outbox),
                         lane,
                         filter.apply(Objects.requireNonNull(confirmed.get(lease)))),
-                    new DeleteOptions().hintString(Schema.BY_LANE)));
+                    new DeleteOptions().hintString(Schema.LANE_INDEX)));
           }
           if (!deletions.isEmpty()) {
             rows.bulkWrite(session, deletions);
@@ -101,27 +103,27 @@ public final class OutboxRows {
   }
 
   /** How many messages wait, counted up to a limit. */
-  public long count(long most) {
-    return mongo.call(
+  public long countUpTo(long limit) {
+    return mongo.runOperation(
         "Counting outbox " + outbox,
         () ->
             rows.countDocuments(
                 eq("outbox", outbox),
-                new CountOptions().limit((int) most).hintString(Schema.BY_LANE)));
+                new CountOptions().limit((int) limit).hintString(Schema.LANE_INDEX)));
   }
 
   /** Counts messages and parked keys up to a limit. */
-  public Pending pending(int most) {
-    return mongo.call(
+  public Pending countPending(int limit) {
+    return mongo.runOperation(
         "Counting outbox " + outbox,
         () ->
             new Pending(
-                count(most),
+                countUpTo(limit),
                 findOldestAge(),
                 (int)
                     mongo
                         .collection(Schema.PARKED)
-                        .countDocuments(eq("outbox", outbox), new CountOptions().limit(most))));
+                        .countDocuments(eq("outbox", outbox), new CountOptions().limit(limit))));
   }
 
   /** The age of the oldest unparked row. Reads only the first index entry of each lane. */
@@ -131,12 +133,14 @@ public final class OutboxRows {
         rows.find(and(eq("outbox", outbox), in("lane", all)))
             .sort(Sorts.ascending("id"))
             .projection(Projections.include("id"))
-            .hintString(Schema.BY_LANE)
+            .hintString(Schema.LANE_INDEX)
             .first();
     return first == null
         ? Duration.ZERO
         : Duration.ofMillis(
             Math.max(
-                1, mongo.now() - RowDocument.appendedAt(first.get("id", BsonTimestamp.class))));
+                1,
+                mongo.queryNowMillis()
+                    - RowDocument.appendedAtMillis(first.get("id", BsonTimestamp.class))));
   }
 }

@@ -49,7 +49,7 @@ public final class ParkedRows {
     this.mongo = mongo;
     this.outbox = outbox;
     this.parking = parking;
-    this.rows = mongo.inTransaction(Schema.OUTBOX);
+    this.rows = mongo.collectionForTransaction(Schema.OUTBOX);
     this.counters = source == null ? null : new KeyCounters(mongo, source);
   }
 
@@ -57,14 +57,14 @@ public final class ParkedRows {
   private Optional<Bson> findFilterOfKey(ClientSession session, Binary keyDigest) {
     return parking
         .findLane(session, keyDigest)
-        .map(lane -> or(parking.rowsMovedAside(keyDigest), inLane(lane, keyDigest)));
+        .map(lane -> or(parking.movedAsideFilter(keyDigest), keyInLaneFilter(lane, keyDigest)));
   }
 
-  private Bson inLane(int lane, Binary keyDigest) {
+  private Bson keyInLaneFilter(int lane, Binary keyDigest) {
     return and(eq("outbox", outbox), eq("lane", lane), eq("line", keyDigest));
   }
 
-  private FindIterable<Document> inOrder(ClientSession session, Bson filter) {
+  private FindIterable<Document> findInIdOrder(ClientSession session, Bson filter) {
     return rows.find(session, filter).sort(Sorts.ascending("id"));
   }
 
@@ -80,13 +80,13 @@ public final class ParkedRows {
     }
     List<Document> found = new ArrayList<>();
     Map.of(
-            Schema.PARKED_BY_KEY,
-            parking.rowsMovedAside(keyDigest),
-            Schema.BY_LANE,
-            inLane(lane, keyDigest))
+            Schema.PARKED_ROWS_INDEX,
+            parking.movedAsideFilter(keyDigest),
+            Schema.LANE_INDEX,
+            keyInLaneFilter(lane, keyDigest))
         .forEach(
             (index, ofKey) ->
-                inOrder(session, and(ofKey, condition))
+                findInIdOrder(session, and(ofKey, condition))
                     .hintString(index)
                     .projection(Projections.include("id"))
                     .limit(most)
@@ -103,7 +103,7 @@ public final class ParkedRows {
   }
 
   public List<OutboxRow> readFirstRows(Binary keyDigest, int most, long bytes) {
-    return mongo.transaction(
+    return mongo.runTransaction(
         "Reading parked messages of outbox " + outbox,
         session ->
             readFirstRows(session, findFirstIds(session, keyDigest, Filters.empty(), most), bytes));
@@ -115,26 +115,26 @@ public final class ParkedRows {
     while (first.size() < ids.size() && size < bytes) {
       RowDocument row = RowDocument.of(readRow(session, ids.get(first.size())));
       first.add(row.decodeRow());
-      size += row.size();
+      size += row.bodySizeBytes();
     }
     return first;
   }
 
   /** Whether the rows of a key have no numbers, or the source has a counter for the key. */
-  public boolean knowsNumbers(Binary keyDigest) {
-    return mongo.transaction(
+  public boolean isUnnumberedOrHasCounter(Binary keyDigest) {
+    return mongo.runTransaction(
         "Reading the numbers of a parked key of outbox " + outbox,
         session ->
             findFilterOfKey(session, keyDigest)
                 .map(filter -> rows.find(session, and(filter, gt("number", 0L))).first())
-                .map(row -> counters != null && counters.has(session, key(row)))
+                .map(row -> counters != null && counters.hasCounter(session, readFullKey(row)))
                 .orElse(true));
   }
 
   /** Releases a key; false if it is not parked. */
   public boolean unpark(Binary keyDigest) {
     boolean begun =
-        mongo.transaction(
+        mongo.runTransaction(
             "Unparking in outbox " + outbox,
             session ->
                 parking.lockParkedKey(session, keyDigest, Filters.empty())
@@ -145,43 +145,48 @@ public final class ParkedRows {
   /**
    * Replaces the refused message of a key, and releases the key.
    *
-   * @param by null to delete the message
+   * @param replacement null to delete the message
    * @return false, and nothing is changed, unless the key is parked for this message
    */
-  public boolean replace(Binary keyDigest, String messageId, @Nullable Message by) {
+  public boolean replaceAndUnpark(
+      Binary keyDigest, String messageId, @Nullable Message replacement) {
     boolean replaced =
         !messageId.isEmpty()
-            && mongo.transaction(
+            && mongo.runTransaction(
                 "Changing a parked message of outbox " + outbox,
                 session ->
-                    replace(session, keyDigest, messageId, by) && beginRelease(session, keyDigest));
+                    replaceRefusedMessage(session, keyDigest, messageId, replacement)
+                        && beginRelease(session, keyDigest));
     if (replaced) {
       parking.completeRelease(keyDigest);
     }
     return replaced;
   }
 
-  private boolean replace(
-      ClientSession session, Binary keyDigest, String messageId, @Nullable Message by) {
+  private boolean replaceRefusedMessage(
+      ClientSession session, Binary keyDigest, String messageId, @Nullable Message replacement) {
     if (!parking.lockParkedKey(
-        session, keyDigest, eq("messageId", RowDocument.truncate(messageId, RowDocument.SHOWN)))) {
+        session,
+        keyDigest,
+        eq("messageId", RowDocument.truncate(messageId, RowDocument.MAX_DISPLAY_CODE_POINTS)))) {
       return false;
     }
     Bson ofKey = findFilterOfKey(session, keyDigest).orElseThrow();
-    List<Object> ids = findFirstIds(session, keyDigest, isOf(messageId), 1);
+    List<Object> ids = findFirstIds(session, keyDigest, messageIdFilter(messageId), 1);
     if (ids.isEmpty()) {
       return false;
     }
     Document refused = readRow(session, ids.get(0));
     Bson itself = eq(refused.get("_id"));
-    if (by != null) {
-      rows.updateOne(session, itself, new Document("$set", RowDocument.content(outbox, by)));
+    if (replacement != null) {
+      rows.updateOne(
+          session, itself, new Document("$set", RowDocument.messageFields(outbox, replacement)));
       return true;
     }
     rows.deleteOne(session, itself);
     long number = refused.getLong("number");
     if (number > 0) { // the number of each later message decreases by one, so that no gap remains
-      if (counters == null || counters.add(session, key(refused), -1) < 0) {
+      if (counters == null || counters.addAndGet(session, readFullKey(refused), -1) < 0) {
         throw new IllegalStateException(
             "Dropping a message of outbox %s, which has a sequence number: set the source as for its relays (keySequences)"
                 .formatted(outbox));
@@ -192,14 +197,14 @@ public final class ParkedRows {
   }
 
   /** Matches a message id, or a long one by its prefix, since operators see it truncated. */
-  private static Bson isOf(String messageId) {
-    return messageId.length() < RowDocument.SHOWN
+  private static Bson messageIdFilter(String messageId) {
+    return messageId.length() < RowDocument.MAX_DISPLAY_CODE_POINTS
         ? eq("messageId", messageId)
         : Filters.regex("messageId", "^" + Pattern.quote(messageId));
   }
 
   /** The topic and key of a row; from its message if readable, since the field may be truncated. */
-  private static SequenceKey key(Document row) {
+  private static SequenceKey readFullKey(Document row) {
     try {
       Message message = RowDocument.of(row).decodeRow().message();
       return new SequenceKey(message.topic(), message.key().orElse(""));
@@ -224,12 +229,14 @@ public final class ParkedRows {
     Document lacking = rows.find(session, and(ofKey, eq("number", 0L))).first();
     if (lacking == null
         || !Arrays.equals(
-            Mongo.bytes(lacking, "line"),
-            OutboxMessages.keyDigest(key(lacking).topic(), key(lacking).key()))) {
+            Mongo.readBytes(lacking, "line"),
+            OutboxMessages.keyDigest(readFullKey(lacking).topic(), readFullKey(lacking).key()))) {
       return; // no row lacks a number, or the message has no key
     }
     List<Document> all =
-        inOrder(session, ofKey).projection(Projections.include("number")).into(new ArrayList<>());
+        findInIdOrder(session, ofKey)
+            .projection(Projections.include("number"))
+            .into(new ArrayList<>());
     List<Long> numbers = new ArrayList<>();
     all.stream()
         .map(row -> row.getLong("number"))
@@ -237,7 +244,7 @@ public final class ParkedRows {
         .sorted()
         .forEach(numbers::add);
     int count = all.size() - numbers.size();
-    long last = from.add(session, key(lacking), count);
+    long last = from.addAndGet(session, readFullKey(lacking), count);
     LongStream.rangeClosed(last - count + 1, last).forEach(numbers::add);
     List<UpdateOneModel<Document>> updates = new ArrayList<>();
     for (int i = 0; i < all.size(); i++) {

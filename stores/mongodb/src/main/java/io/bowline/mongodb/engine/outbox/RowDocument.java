@@ -27,28 +27,28 @@ record RowDocument(
     long id,
     int lane,
     Binary keyDigest,
-    long number,
+    long keyNumber,
     String messageId,
-    int size,
+    int bodySizeBytes,
     byte @Nullable [] message) {
   /** Row ids count seconds from this epoch second, so that they stay positive until 2088. */
-  private static final long FIRST_SECOND = 1_600_000_000L;
+  private static final long ID_BASE_EPOCH_SECOND = 1_600_000_000L;
 
   /** The most bytes of an encoded message together with its id; a document may have 16 MiB. */
-  private static final int MOST_BYTES = 15 << 20;
+  private static final int MAX_MESSAGE_BYTES = 15 << 20;
 
   /** The most code points of a key or message id in a field that is only for display. */
-  static final int SHOWN = 255;
+  static final int MAX_DISPLAY_CODE_POINTS = 255;
 
   static RowDocument of(Document stored) {
     return new RowDocument(
-        id(stored.get("id", BsonTimestamp.class)),
+        toRowId(stored.get("id", BsonTimestamp.class)),
         stored.getInteger("lane"),
         stored.get("line", Binary.class),
         stored.getLong("number"),
         stored.getString("messageId"),
         stored.getInteger("size"),
-        stored.containsKey("message") ? Mongo.bytes(stored, "message") : null);
+        stored.containsKey("message") ? Mongo.readBytes(stored, "message") : null);
   }
 
   /**
@@ -56,26 +56,30 @@ record RowDocument(
    *
    * @throws IllegalArgumentException if the message is too large
    */
-  static Document insertable(String outbox, Message message) {
-    return content(outbox, message)
+  static Document toNewDocument(String outbox, Message message) {
+    return messageFields(outbox, message)
         .append("id", new BsonTimestamp())
         .append("outbox", outbox)
         .append("lane", OutboxMessages.lane(message))
         .append("line", new Binary(OutboxMessages.keyDigest(message)))
         .append("number", 0L)
         .append("topic", message.topic())
-        .append("key", truncate(message.key().orElse(""), SHOWN));
+        .append("key", truncate(message.key().orElse(""), MAX_DISPLAY_CODE_POINTS));
   }
 
   /** The fields that hold the message, which the correction of a parked message replaces. */
-  static Document content(String outbox, Message message) {
+  static Document messageFields(String outbox, Message message) {
     byte[] encoded = OutboxCodec.encode(message);
     String id = message.id().orElseThrow();
-    if (encoded.length + 3L * id.length() > MOST_BYTES) {
+    if (encoded.length + 3L * id.length() > MAX_MESSAGE_BYTES) {
       throw new IllegalArgumentException(
           "Message %s for topic %s is not added to outbox %s: it has %,d bytes, and a document of MongoDB has room for %,d. Store the data elsewhere, and send a reference"
               .formatted(
-                  UserText.shown(id, SHOWN), message.topic(), outbox, encoded.length, MOST_BYTES));
+                  UserText.truncateAndEscape(id, MAX_DISPLAY_CODE_POINTS),
+                  message.topic(),
+                  outbox,
+                  encoded.length,
+                  MAX_MESSAGE_BYTES));
     }
     return new Document("messageId", id)
         .append("size", message.body().length)
@@ -87,30 +91,30 @@ record RowDocument(
     return text.substring(0, text.offsetByCodePoints(0, count));
   }
 
-  static long id(BsonTimestamp time) {
-    return time.getValue() - (FIRST_SECOND << Integer.SIZE);
+  static long toRowId(BsonTimestamp time) {
+    return time.getValue() - (ID_BASE_EPOCH_SECOND << Integer.SIZE);
   }
 
-  static BsonTimestamp timestamp(long id) {
-    return new BsonTimestamp(id + (FIRST_SECOND << Integer.SIZE));
+  static BsonTimestamp toTimestamp(long id) {
+    return new BsonTimestamp(id + (ID_BASE_EPOCH_SECOND << Integer.SIZE));
   }
 
-  static List<BsonTimestamp> timestamps(Collection<Long> ids) {
-    return ids.stream().map(RowDocument::timestamp).toList();
+  static List<BsonTimestamp> toTimestamps(Collection<Long> ids) {
+    return ids.stream().map(RowDocument::toTimestamp).toList();
   }
 
   /** The sum of row ids modulo 2^64, from their count and the sums of their timestamps' parts. */
-  static long sum(long count, long seconds, long increments) {
-    return ((seconds - count * FIRST_SECOND) << Integer.SIZE) + increments;
+  static long sumOfRowIds(long count, long seconds, long increments) {
+    return ((seconds - count * ID_BASE_EPOCH_SECOND) << Integer.SIZE) + increments;
   }
 
   /** When a row was appended, in milliseconds since 1970, rounded down to a second. */
-  static long appendedAt(BsonTimestamp time) {
+  static long appendedAtMillis(BsonTimestamp time) {
     return Integer.toUnsignedLong(time.getTime()) * 1_000;
   }
 
   /** The negative lane to which the rows of a lane's parked keys are moved aside. */
-  static int parkedLane(int lane) {
+  static int parkingLaneOf(int lane) {
     return -1 - lane;
   }
 
@@ -121,6 +125,6 @@ record RowDocument(
     if (message == null) {
       throw new IllegalStateException("It has no field message");
     }
-    return new OutboxRow(id, number, OutboxCodec.decode(message));
+    return new OutboxRow(id, keyNumber, OutboxCodec.decode(message));
   }
 }

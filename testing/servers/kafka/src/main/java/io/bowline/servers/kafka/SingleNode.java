@@ -30,8 +30,8 @@ import org.apache.kafka.metadata.storage.Formatter;
  */
 public final class SingleNode {
 
-  private static final Duration SERVING_WITHIN = Duration.ofMinutes(5);
-  private static final Duration POLL = Duration.ofMillis(50);
+  private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private SingleNode() {}
 
@@ -44,7 +44,7 @@ public final class SingleNode {
     try (Reader reader = Files.newBufferedReader(Path.of(args[0]))) {
       properties.load(reader);
     }
-    format(properties);
+    formatStorageIfNew(properties);
     KafkaRaftServer node = new KafkaRaftServer(KafkaConfig.fromProps(properties), Time.SYSTEM);
     try {
       node.startup();
@@ -58,7 +58,7 @@ public final class SingleNode {
     node.awaitShutdown();
   }
 
-  private static void format(Properties properties) throws Exception {
+  private static void formatStorageIfNew(Properties properties) throws Exception {
     String folder = properties.getProperty("log.dirs");
     if (Files.exists(Path.of(folder, "meta.properties"))) {
       return;
@@ -80,19 +80,19 @@ public final class SingleNode {
 
   private static void awaitServing(String address, int id)
       throws IOException, InterruptedException {
-    long end = System.nanoTime() + SERVING_WITHIN.toNanos();
+    long end = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
     Map<String, Object> client = Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, address);
     try (Admin admin = Admin.create(client)) {
-      while (!serves(admin, id)) {
+      while (!isServing(admin, id)) {
         if (System.nanoTime() - end > 0) {
-          throw new IOException("Some partition has no leader " + SERVING_WITHIN + " after start");
+          throw new IOException("Some partition has no leader " + STARTUP_TIMEOUT + " after start");
         }
-        LockSupport.parkNanos(POLL.toNanos());
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
       }
     }
   }
 
-  private static boolean serves(Admin admin, int id) throws InterruptedException {
+  private static boolean isServing(Admin admin, int id) throws InterruptedException {
     try {
       Collection<Node> nodes = admin.describeCluster().nodes().get();
       if (nodes.stream().noneMatch(node -> node.id() == id)) {

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AllInOne {
 
-  private static final Duration REGISTERED_WITHIN = Duration.ofMinutes(5);
-  private static final Duration POLL = Duration.ofMillis(50);
+  private static final Duration REGISTRATION_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private AllInOne() {}
 
@@ -53,7 +53,7 @@ public final class AllInOne {
         }
       } else {
         ProxyStartup.main(new String[] {"-bc", args[1], "-pc", args[2], "-pm", "local"});
-        register(args[3], credentials);
+        forceRegistration(args[3], credentials);
       }
       System.out.println("READY");
     } catch (Exception | Error e) {
@@ -71,22 +71,24 @@ public final class AllInOne {
     }
     System.setProperty(MixAll.NAMESRV_ADDR_PROPERTY, settings.getProperty("namesrvAddr"));
     BrokerStartup.main(new String[] {"-c", brokerConfig});
-    register("127.0.0.1:" + settings.getProperty("listenPort"), credentials);
+    forceRegistration("127.0.0.1:" + settings.getProperty("listenPort"), credentials);
   }
 
-  private static void register(String broker, @Nullable RPCHook credentials) throws Exception {
+  private static void forceRegistration(String broker, @Nullable RPCHook credentials)
+      throws Exception {
     Properties unchanged = new Properties();
     unchanged.setProperty("brokerPermission", "6");
     DefaultMQAdminExt admin = new DefaultMQAdminExt(credentials);
     admin.setInstanceName("bowline-registration");
     admin.start();
-    long end = System.nanoTime() + REGISTERED_WITHIN.toNanos();
-    while (!registered(admin, broker)) {
+    long end = System.nanoTime() + REGISTRATION_TIMEOUT.toNanos();
+    while (!isRegistered(admin, broker)) {
       if (System.nanoTime() - end > 0) {
-        throw new IllegalStateException(broker + " is not registered after " + REGISTERED_WITHIN);
+        throw new IllegalStateException(
+            broker + " is not registered after " + REGISTRATION_TIMEOUT);
       }
       admin.updateBrokerConfig(broker, unchanged);
-      LockSupport.parkNanos(POLL.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
     // The admin client takes seconds to shut down; there is no need to wait for that.
     Thread closing = new Thread(admin::shutdown, "bowline-registration-closing");
@@ -94,7 +96,7 @@ public final class AllInOne {
     closing.start();
   }
 
-  private static boolean registered(DefaultMQAdminExt admin, String broker) throws Exception {
+  private static boolean isRegistered(DefaultMQAdminExt admin, String broker) throws Exception {
     ClusterInfo cluster = admin.examineBrokerClusterInfo();
     return cluster.getBrokerAddrTable() != null
         && cluster.getBrokerAddrTable().values().stream()

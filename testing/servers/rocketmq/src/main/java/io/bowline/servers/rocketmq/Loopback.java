@@ -21,12 +21,12 @@ import org.apache.rocketmq.store.ha.HAService;
  * classes that select those addresses are changed before they are loaded.
  */
 final class Loopback {
-  private static final String ADDRESS = "\"127.0.0.1\"";
+  private static final String ADDRESS_LITERAL = "\"127.0.0.1\"";
 
-  private final ClassPool classes = new ClassPool();
+  private final ClassPool classPool = new ClassPool();
 
   private Loopback() {
-    classes.appendClassPath(new LoaderClassPath(Loopback.class.getClassLoader()));
+    classPool.appendClassPath(new LoaderClassPath(Loopback.class.getClassLoader()));
   }
 
   /**
@@ -37,41 +37,41 @@ final class Loopback {
   static void enforce() {
     try {
       Loopback loopback = new Loopback();
-      loopback.remoting();
-      loopback.replication();
-      loopback.grpc();
+      loopback.patchRemotingAddress();
+      loopback.patchReplicationAddress();
+      loopback.patchGrpcAddress();
     } catch (NotFoundException | CannotCompileException | IOException | IllegalAccessException e) {
       throw new IllegalStateException(
           "Cannot restrict RocketMQ to loopback. Adapt the class Loopback to its version", e);
     }
   }
 
-  private void remoting()
+  private void patchRemotingAddress()
       throws NotFoundException, CannotCompileException, IOException, IllegalAccessException {
-    CtClass config = classes.get("org.apache.rocketmq.remoting.netty.NettyServerConfig");
-    config.getDeclaredMethod("getBindAddress").setBody("return " + ADDRESS + ";");
-    load(config, NettySystemConfig.class);
+    CtClass config = classPool.get("org.apache.rocketmq.remoting.netty.NettyServerConfig");
+    config.getDeclaredMethod("getBindAddress").setBody("return " + ADDRESS_LITERAL + ";");
+    definePatchedClass(config, NettySystemConfig.class);
   }
 
-  private void replication()
+  private void patchReplicationAddress()
       throws NotFoundException, CannotCompileException, IOException, IllegalAccessException {
     CtClass acceptor =
-        classes.get("org.apache.rocketmq.store.ha.DefaultHAService$AcceptSocketService");
+        classPool.get("org.apache.rocketmq.store.ha.DefaultHAService$AcceptSocketService");
     acceptor.instrument(
         new ExprEditor() {
           @Override
           public void edit(NewExpr creation) throws CannotCompileException {
             if (creation.getClassName().equals("java.net.InetSocketAddress")) {
-              creation.replace("$_ = new java.net.InetSocketAddress(" + ADDRESS + ", $1);");
+              creation.replace("$_ = new java.net.InetSocketAddress(" + ADDRESS_LITERAL + ", $1);");
             }
           }
         });
-    load(acceptor, HAService.class);
+    definePatchedClass(acceptor, HAService.class);
   }
 
-  private void grpc()
+  private void patchGrpcAddress()
       throws NotFoundException, CannotCompileException, IOException, IllegalAccessException {
-    CtClass builder = classes.get("org.apache.rocketmq.proxy.grpc.GrpcServerBuilder");
+    CtClass builder = classPool.get("org.apache.rocketmq.proxy.grpc.GrpcServerBuilder");
     builder.instrument(
         new ExprEditor() {
           @Override
@@ -79,15 +79,15 @@ final class Loopback {
             if (call.getMethodName().equals("forPort")) {
               call.replace(
                   "$_ = %s.forAddress(new java.net.InetSocketAddress(%s, $1));"
-                      .formatted(call.getClassName(), ADDRESS));
+                      .formatted(call.getClassName(), ADDRESS_LITERAL));
             }
           }
         });
-    load(builder, GrpcServer.class);
+    definePatchedClass(builder, GrpcServer.class);
   }
 
   /** Defines the class, for which Java needs another class of the same package. */
-  private static void load(CtClass changed, Class<?> neighbour)
+  private static void definePatchedClass(CtClass changed, Class<?> neighbour)
       throws NotFoundException, CannotCompileException, IOException, IllegalAccessException {
     if (!changed.isModified()) {
       throw new NotFoundException("the listening address in " + changed.getName());

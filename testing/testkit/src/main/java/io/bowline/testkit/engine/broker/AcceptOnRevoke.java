@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 /** A listener that accepts its only delivery when the lane is about to be revoked. */
 public final class AcceptOnRevoke implements LaneListener {
   private @Nullable Subscription subscription;
-  private @Nullable Delivery held;
+  private @Nullable Delivery heldDelivery;
   private boolean accepted;
 
   public void hold(Subscription by, Delivery delivery) {
     subscription = by;
-    held = delivery;
+    heldDelivery = delivery;
   }
 
   /** Whether this listener was notified in time, and the delivery could still be accepted. */
-  public boolean accepted() {
+  public boolean hasAccepted() {
     return accepted;
   }
 
@@ -28,8 +28,8 @@ public final class AcceptOnRevoke implements LaneListener {
 
   @Override
   public void revoking(Set<Integer> lanes) {
-    if (subscription != null && held != null && lanes.contains(held.lane())) {
-      accepted = subscription.accept(held);
+    if (subscription != null && heldDelivery != null && lanes.contains(heldDelivery.lane())) {
+      accepted = subscription.accept(heldDelivery);
     }
   }
 

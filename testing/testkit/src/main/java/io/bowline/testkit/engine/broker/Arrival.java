@@ -10,18 +10,18 @@ import io.bowline.transport.Delivery;
  *
  * @param delivery the delivery
  * @param text its body as text
- * @param nanos when it was polled, by {@link System#nanoTime}
- * @param term the assignment of its lane at that time
+ * @param polledAtNanos when it was polled, by {@link System#nanoTime}
+ * @param assignment the assignment of its lane at that time
  */
-public record Arrival(Delivery delivery, String text, long nanos, Term term) {
+public record Arrival(Delivery delivery, String text, long polledAtNanos, Term assignment) {
 
   /**
    * An assignment of a lane.
    *
-   * @param held whether the lane was assigned
-   * @param number how often it had been revoked before
+   * @param assigned whether the lane was assigned
+   * @param revocationCount how often it had been revoked before
    */
-  public record Term(boolean held, int number) {}
+  public record Term(boolean assigned, int revocationCount) {}
 
   static Arrival of(Delivery delivery, Term term) {
     String text = new String(delivery.body(), UTF_8);

@@ -6,25 +6,25 @@ import io.bowline.testkit.BrokerFixture;
 /** A broker that a test can kill or pause, and heal afterwards. */
 public final class BreakableBroker {
   private final BrokerFixture fixture;
-  private Runnable healing = () -> {};
+  private Runnable healAction = () -> {};
 
   BreakableBroker(BrokerFixture fixture) {
     this.fixture = fixture;
   }
 
   public void kill() {
-    healing = fixture::start;
+    healAction = fixture::start;
     fixture.kill();
   }
 
   public void pause() {
-    healing = fixture::resume;
+    healAction = fixture::resume;
     fixture.pause();
   }
 
   /** Restarts a killed broker, or resumes a paused one. */
   public void heal() {
-    healing.run();
-    healing = () -> {};
+    healAction.run();
+    healAction = () -> {};
   }
 }

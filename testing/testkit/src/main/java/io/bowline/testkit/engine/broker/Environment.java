@@ -49,30 +49,30 @@ import org.opentest4j.AssertionFailedError;
  */
 public final class Environment implements AutoCloseable {
   /** The timeout for tests that need a short one: 3 s. */
-  public static final Duration SOON = Duration.ofSeconds(3);
+  public static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 
-  private static final String RUN = UUID.randomUUID().toString().substring(0, 8);
-  private static final AtomicInteger NAMES = new AtomicInteger();
+  private static final String RUN_ID = UUID.randomUUID().toString().substring(0, 8);
+  private static final AtomicInteger NAME_COUNTER = new AtomicInteger();
   private static final long SEND_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
   private static final int MAX_UNSETTLED = 500;
 
   private final BrokerFixture fixture;
   private final Transport transport;
-  private final Deque<Runnable> endings = new ArrayDeque<>();
+  private final Deque<Runnable> cleanups = new ArrayDeque<>();
   private final List<Member> members = new CopyOnWriteArrayList<>();
-  private final List<Arrival> seen = new CopyOnWriteArrayList<>();
-  private @Nullable BreakableBroker broken;
+  private final List<Arrival> allArrivals = new CopyOnWriteArrayList<>();
+  private @Nullable BreakableBroker brokerToHeal;
 
   public record Place(String topic, List<String> groups) {
     public String group() {
       return groups.get(0);
     }
 
-    public SubscriptionSpec spec() {
+    public SubscriptionSpec subscriptionSpec() {
       return new SubscriptionSpec(topic, group(), MAX_UNSETTLED);
     }
 
-    public Place of(String group) {
+    public Place withGroup(String group) {
       return new Place(topic, List.of(group));
     }
   }
@@ -95,25 +95,25 @@ public final class Environment implements AutoCloseable {
   /** Another transport, closed with the environment. */
   public Transport connect(TransportConfig config) {
     Transport opened = fixture.connect(config);
-    endings.push(opened::close);
+    cleanups.push(opened::close);
     return opened;
   }
 
-  public Duration patience() {
+  public Duration awaitTimeout() {
     return fixture.patience();
   }
 
   /** Returns a topic name that no other test uses. */
-  public static String name() {
-    return "conformance-" + RUN + "-" + NAMES.incrementAndGet();
+  public static String uniqueName() {
+    return "conformance-" + RUN_ID + "-" + NAME_COUNTER.incrementAndGet();
   }
 
-  public Place place(int lanes) {
-    return place(lanes, 1);
+  public Place createTopic(int lanes) {
+    return createTopic(lanes, 1);
   }
 
-  public Place place(int lanes, int groups) {
-    String topic = name();
+  public Place createTopic(int lanes, int groups) {
+    String topic = uniqueName();
     List<String> names = IntStream.range(0, groups).mapToObj(i -> topic + "-g" + i).toList();
     transport.admin().ensure(new TopicSpec(topic, lanes, names));
     transport.lanes(topic); // as a producer asks before its first send
@@ -121,12 +121,12 @@ public final class Environment implements AutoCloseable {
   }
 
   /** Sends these texts to a lane, one after another, and waits until all are confirmed. */
-  public void store(Place place, int lane, String... texts) {
+  public void storeTexts(Place place, int lane, String... texts) {
     List<CompletableFuture<Receipt>> sends =
         List.of(texts).stream()
             .map(text -> transport.send(Samples.message(place.topic(), lane, text)))
             .toList();
-    sends.forEach(this::confirmed);
+    sends.forEach(this::awaitReceipt);
   }
 
   /** Sends messages by a new producer of this source, and checks that all are confirmed. */
@@ -144,23 +144,23 @@ public final class Environment implements AutoCloseable {
 
   /** Sends "text 1", "text 2" … until one is confirmed, and returns that one. */
   public String sendUntilConfirmed(Transport by, Place place, int lane, String text) {
-    long deadline = System.nanoTime() + patience().toNanos();
+    long deadline = System.nanoTime() + awaitTimeout().toNanos();
     for (int attempt = 1; ; attempt++) {
       String next = text + " " + attempt;
-      Throwable failure = outcome(by.send(Samples.message(place.topic(), lane, next)));
+      Throwable failure = awaitFailureOrNull(by.send(Samples.message(place.topic(), lane, next)));
       if (failure == null) {
         return next;
       }
       if (deadline - System.nanoTime() < 0) {
-        throw new AssertionFailedError("No send was confirmed within " + patience(), failure);
+        throw new AssertionFailedError("No send was confirmed within " + awaitTimeout(), failure);
       }
       LockSupport.parkNanos(SEND_PAUSE_NANOS);
     }
   }
 
   /** Waits for a send and returns its receipt. The test fails if the send is not confirmed. */
-  public Receipt confirmed(CompletableFuture<Receipt> send) {
-    Throwable failure = outcome(send);
+  public Receipt awaitReceipt(CompletableFuture<Receipt> send) {
+    Throwable failure = awaitFailureOrNull(send);
     if (failure != null) {
       throw new AssertionFailedError("A send was not confirmed: " + failure, failure);
     }
@@ -169,12 +169,12 @@ public final class Environment implements AutoCloseable {
 
   /** Waits for the result, and returns whether it was confirmed. */
   public boolean isConfirmed(CompletableFuture<Receipt> send) {
-    return outcome(send) == null;
+    return awaitFailureOrNull(send) == null;
   }
 
   /** Waits for a send that must fail, and returns its exception. */
-  public TransportException failed(CompletableFuture<Receipt> send) {
-    Throwable failure = outcome(send);
+  public TransportException awaitFailure(CompletableFuture<Receipt> send) {
+    Throwable failure = awaitFailureOrNull(send);
     if (failure instanceof TransportException expected) {
       return expected;
     }
@@ -189,12 +189,12 @@ public final class Environment implements AutoCloseable {
    * Waits for the result: null if confirmed, otherwise the exception without a CompletionException
    * around it.
    */
-  private @Nullable Throwable outcome(CompletableFuture<Receipt> send) {
+  private @Nullable Throwable awaitFailureOrNull(CompletableFuture<Receipt> send) {
     try {
       return send.<@Nullable Throwable>handle((receipt, e) -> e)
-          .get(patience().toMillis(), TimeUnit.MILLISECONDS);
+          .get(awaitTimeout().toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      throw new AssertionFailedError("A send did not complete within " + patience());
+      throw new AssertionFailedError("A send did not complete within " + awaitTimeout());
     } catch (Exception e) {
       throw new AssertionError("Waiting for a send", e);
     }
@@ -202,56 +202,56 @@ public final class Environment implements AutoCloseable {
 
   /** A subscription that the caller polls and closes. */
   public Subscription subscribe(Place place) {
-    return transport.subscribe(place.spec(), new IgnoringListener());
+    return transport.subscribe(place.subscriptionSpec(), new IgnoringListener());
   }
 
   /** A member that accepts everything. */
-  public Member worker(Place place) {
-    return join(transport, place, true);
+  public Member startAcceptingMember(Place place) {
+    return startMember(transport, place, true);
   }
 
   /** A member that settles nothing. */
-  public Member holder(Place place) {
-    return join(transport, place, false);
+  public Member startHoldingMember(Place place) {
+    return startMember(transport, place, false);
   }
 
-  public Member join(Transport by, Place place, boolean accepts) {
-    Member member = Member.join(by, place.spec(), accepts, this);
+  public Member startMember(Transport by, Place place, boolean accepts) {
+    Member member = Member.join(by, place.subscriptionSpec(), accepts, this);
     members.add(member);
-    endings.push(member::close);
+    cleanups.push(member::close);
     return member;
   }
 
-  public OtherMember otherMember(Place place, int accepts) {
-    OtherMember other = fixture.startMember(place.spec(), accepts);
-    endings.push(other::close);
+  public OtherMember startOtherMember(Place place, int accepts) {
+    OtherMember other = fixture.startMember(place.subscriptionSpec(), accepts);
+    cleanups.push(other::close);
     return other;
   }
 
   /** Runs at the end of the environment, before earlier resources are closed. */
-  public void atEnd(Runnable ending) {
-    endings.push(ending);
+  public void addCleanup(Runnable ending) {
+    cleanups.push(ending);
   }
 
   /** Receives every delivery of every member, in order. */
-  Consumer<Arrival> witness() {
-    return seen::add;
+  Consumer<Arrival> arrivalRecorder() {
+    return allArrivals::add;
   }
 
   /** The texts that any member received, each once, in the order of their first arrival. */
   public List<String> firstArrivals() {
-    return seen.stream().map(Arrival::text).distinct().toList();
+    return allArrivals.stream().map(Arrival::text).distinct().toList();
   }
 
-  public List<Arrival> seen() {
-    return List.copyOf(seen);
+  public List<Arrival> allArrivals() {
+    return List.copyOf(allArrivals);
   }
 
   /** Waits until the condition is true, and fails after the fixture's patience. */
   public void await(String what, BooleanSupplier holds, Supplier<?> found) {
-    if (!holdsWithin(patience(), holds)) {
+    if (!holdsWithin(awaitTimeout(), holds)) {
       throw new AssertionFailedError(
-          "Waited " + patience().toSeconds() + " s for " + what + "; found " + found.get());
+          "Waited " + awaitTimeout().toSeconds() + " s for " + what + "; found " + found.get());
     }
   }
 
@@ -259,7 +259,7 @@ public final class Environment implements AutoCloseable {
    * Retries a call until it succeeds: with short timeouts, a busy machine may need several
    * attempts.
    */
-  public <T> T answered(String what, Supplier<T> question) {
+  public <T> T retryUntilAnswered(String what, Supplier<T> question) {
     AtomicReference<@Nullable T> answer = new AtomicReference<>();
     AtomicReference<@Nullable TransportException> failure = new AtomicReference<>();
     await(
@@ -281,19 +281,19 @@ public final class Environment implements AutoCloseable {
    * waits all the same, the resource is released after the fixture's patience, and the test fails.
    * A call that does not wait returns long before that, however slow the machine is.
    */
-  public <T> T returned(String what, Runnable letGo, Supplier<T> call) {
+  public <T> T callExpectingNoBlock(String what, Runnable unblock, Supplier<T> call) {
     Thread caller = Thread.currentThread();
     AtomicBoolean over = new AtomicBoolean();
     CompletableFuture<Void> late =
         CompletableFuture.runAsync(
             () -> {
               if (over.compareAndSet(false, true)) {
-                letGo.run();
+                unblock.run();
                 caller.interrupt();
               }
             },
             CompletableFuture.delayedExecutor(
-                patience().toMillis(),
+                awaitTimeout().toMillis(),
                 TimeUnit.MILLISECONDS,
                 task -> new Thread(task, "let-go").start())); // waits for no other test's task
     long begun = System.nanoTime();
@@ -310,18 +310,18 @@ public final class Environment implements AutoCloseable {
     }
     if (!inTime) {
       throw new AssertionFailedError(
-          what + " waited " + patience().toSeconds() + " s for what was held");
+          what + " waited " + awaitTimeout().toSeconds() + " s for what was held");
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
     System.out.printf("[bowline] %s took %d ms%n", what, millis);
     return result;
   }
 
-  /** Like {@link #returned}, for a call without a result. */
-  public void returns(String what, Runnable letGo, Runnable call) {
-    returned(
+  /** Like {@link #callExpectingNoBlock}, for a call without a result. */
+  public void runExpectingNoBlock(String what, Runnable unblock, Runnable call) {
+    callExpectingNoBlock(
         what,
-        letGo,
+        unblock,
         () -> {
           call.run();
           return true;
@@ -339,7 +339,7 @@ public final class Environment implements AutoCloseable {
   }
 
   /** Polls one delivery on this thread and accepts it. */
-  public void awaitOne(Subscription subscription) {
+  public void awaitAndAcceptOne(Subscription subscription) {
     if (!subscription.accept(awaitDelivery(subscription))) {
       throw new AssertionFailedError("A delivery that had just come was not ours to accept");
     }
@@ -358,29 +358,29 @@ public final class Environment implements AutoCloseable {
         () -> {
           boolean held = holds.getAsBoolean();
           if (!held) {
-            members.forEach(Member::check);
+            members.forEach(Member::assertNotFailed);
           }
           return held;
         });
   }
 
   /** The broker for faults; skips the test if it does not support them. */
-  public BreakableBroker breaksTheBroker() {
+  public BreakableBroker breakableBrokerOrSkip() {
     Assumptions.assumeTrue(fixture.breakable(), "this broker is not ours to break");
     BreakableBroker breakable = new BreakableBroker(fixture);
-    broken = breakable;
+    brokerToHeal = breakable;
     return breakable;
   }
 
   /** Waits until the broker works again, for the next environment. */
-  private void healWholly(BreakableBroker broker) {
+  private void healAndAwaitReady(BreakableBroker broker) {
     broker.heal();
-    await("the broker to make topics again", this::makesTopics, () -> "that it does not");
+    await("the broker to make topics again", this::tryCreateTopic, () -> "that it does not");
   }
 
-  private boolean makesTopics() {
+  private boolean tryCreateTopic() {
     try {
-      return !place(1).topic().isEmpty();
+      return !createTopic(1).topic().isEmpty();
     } catch (TransportException notYet) {
       return false;
     }
@@ -390,14 +390,14 @@ public final class Environment implements AutoCloseable {
   @Override
   public void close() {
     AssertionError problems = new AssertionError("The environment did not end well");
-    members.forEach(member -> endings.push(member::check));
-    BreakableBroker broker = broken;
+    members.forEach(member -> cleanups.push(member::assertNotFailed));
+    BreakableBroker broker = brokerToHeal;
     if (broker != null) {
-      endings.push(() -> healWholly(broker));
+      cleanups.push(() -> healAndAwaitReady(broker));
     }
-    while (!endings.isEmpty()) {
+    while (!cleanups.isEmpty()) {
       try {
-        endings.pop().run();
+        cleanups.pop().run();
       } catch (RuntimeException | AssertionError problem) {
         problems.addSuppressed(problem);
       }

@@ -16,7 +16,7 @@ import java.util.Set;
  */
 @FunctionalInterface
 public interface Interceptor {
-  Set<Class<?>> NESTED =
+  Set<Class<?>> INTERCEPTED_RETURN_TYPES =
       Set.of(Subscription.class, RetryQueues.class, StoredKeys.class, Connection.class);
 
   /** The intercepted call. */
@@ -28,13 +28,13 @@ public interface Interceptor {
   Object intercept(String method, Call call) throws Throwable;
 
   /** The target, with its calls intercepted. */
-  default <T> T around(Class<T> type, Object target) {
+  default <T> T wrap(Class<T> type, Object target) {
     InvocationHandler handler =
         (proxy, method, arguments) -> {
           try {
             Object result = intercept(method.getName(), () -> method.invoke(target, arguments));
             Class<?> returned = method.getReturnType();
-            return NESTED.contains(returned) ? around(returned, result) : result;
+            return INTERCEPTED_RETURN_TYPES.contains(returned) ? wrap(returned, result) : result;
           } catch (InvocationTargetException failure) {
             throw failure.getCause() == null ? failure : failure.getCause();
           }

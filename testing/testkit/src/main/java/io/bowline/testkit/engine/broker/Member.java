@@ -30,28 +30,29 @@ import org.junit.jupiter.api.Assumptions;
  * it, and runs the test's calls on the subscription between two polls.
  */
 public final class Member implements AutoCloseable {
-  private static final Duration WAIT = Duration.ofMillis(50);
-  private static final int MOST = 50;
+  private static final Duration POLL_WAIT = Duration.ofMillis(50);
+  private static final int MAX_DELIVERIES_PER_POLL = 50;
 
-  private final boolean accepts;
-  private final Duration patience;
-  private final Consumer<Arrival> witness;
-  private final CompletableFuture<Void> joined = new CompletableFuture<>();
-  private final CompletableFuture<Void> left = new CompletableFuture<>();
+  private final boolean acceptsDeliveries;
+  private final Duration awaitTimeout;
+  private final Consumer<Arrival> arrivalRecorder;
+  private final CompletableFuture<Void> joinedGroup = new CompletableFuture<>();
+  private final CompletableFuture<Void> leftGroup = new CompletableFuture<>();
   private final Queue<Consumer<Subscription>> commands = new ConcurrentLinkedQueue<>();
   private final List<Arrival> arrivals = new CopyOnWriteArrayList<>();
-  private final Set<Integer> lanes = ConcurrentHashMap.newKeySet();
-  private final Map<Integer, Integer> terms = new ConcurrentHashMap<>();
-  private final Set<Integer> gone = ConcurrentHashMap.newKeySet();
-  private final Set<Integer> lost = ConcurrentHashMap.newKeySet();
-  private volatile int wanted = MOST;
+  private final Set<Integer> assignedLanes = ConcurrentHashMap.newKeySet();
+  private final Map<Integer, Integer> revocationsByLane = new ConcurrentHashMap<>();
+  private final Set<Integer> revokedOrLostLanes = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> lostLanes = ConcurrentHashMap.newKeySet();
+  private volatile int pollSize = MAX_DELIVERIES_PER_POLL;
   private volatile boolean leaving;
   private volatile @Nullable Throwable failure;
 
-  private Member(boolean accepts, Duration patience, Consumer<Arrival> witness) {
-    this.accepts = accepts;
-    this.patience = patience;
-    this.witness = witness;
+  private Member(
+      boolean acceptsDeliveries, Duration awaitTimeout, Consumer<Arrival> arrivalRecorder) {
+    this.acceptsDeliveries = acceptsDeliveries;
+    this.awaitTimeout = awaitTimeout;
+    this.arrivalRecorder = arrivalRecorder;
   }
 
   /**
@@ -59,29 +60,32 @@ public final class Member implements AutoCloseable {
    * the environment.
    */
   static Member join(Transport transport, SubscriptionSpec spec, boolean accepts, Environment env) {
-    Member member = new Member(accepts, env.patience(), env.witness());
-    Thread thread = new Thread(() -> member.live(transport, spec), "member-of-" + spec.group());
+    Member member = new Member(accepts, env.awaitTimeout(), env.arrivalRecorder());
+    Thread thread =
+        new Thread(() -> member.runPollLoop(transport, spec), "member-of-" + spec.group());
     thread.setDaemon(true);
     thread.start();
-    member.within(member.joined, "subscribe to " + spec);
+    member.awaitResult(member.joinedGroup, "subscribe to " + spec);
     return member;
   }
 
-  private void live(Transport transport, SubscriptionSpec spec) {
+  private void runPollLoop(Transport transport, SubscriptionSpec spec) {
     try (Subscription subscription = transport.subscribe(spec, new Witness())) {
-      joined.complete(null);
+      joinedGroup.complete(null);
       while (!leaving) {
         runCommands(subscription);
         if (!leaving) {
-          subscription.poll(wanted, WAIT).forEach(delivery -> arrived(subscription, delivery));
+          subscription
+              .poll(pollSize, POLL_WAIT)
+              .forEach(delivery -> onDelivery(subscription, delivery));
         }
       }
       runCommands(subscription);
     } catch (Throwable problem) {
       failure = problem;
-      joined.completeExceptionally(problem);
+      joinedGroup.completeExceptionally(problem);
     } finally {
-      left.complete(null);
+      leftGroup.complete(null);
     }
   }
 
@@ -91,19 +95,19 @@ public final class Member implements AutoCloseable {
     }
   }
 
-  private void arrived(Subscription subscription, Delivery delivery) {
+  private void onDelivery(Subscription subscription, Delivery delivery) {
     int lane = delivery.lane();
-    Term term = new Term(lanes.contains(lane), terms.getOrDefault(lane, 0));
+    Term term = new Term(assignedLanes.contains(lane), revocationsByLane.getOrDefault(lane, 0));
     Arrival arrival = Arrival.of(delivery, term);
-    witness.accept(arrival);
-    if (accepts) {
+    arrivalRecorder.accept(arrival);
+    if (acceptsDeliveries) {
       subscription.accept(delivery);
     }
     arrivals.add(arrival);
   }
 
   /** Runs this on the member's thread between two polls, and returns its result. */
-  public <T> T call(Function<Subscription, T> work) {
+  public <T> T callBetweenPolls(Function<Subscription, T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     commands.add(
         subscription -> {
@@ -113,13 +117,13 @@ public final class Member implements AutoCloseable {
             result.completeExceptionally(problem);
           }
         });
-    return within(result, "run a call between its polls");
+    return awaitResult(result, "run a call between its polls");
   }
 
   /** Accepts a delivery, and returns the subscription's answer after another poll. */
   public boolean accept(Arrival arrival) {
-    boolean ours = call(subscription -> subscription.accept(arrival.delivery()));
-    call(subscription -> subscription.poll(0, Duration.ZERO));
+    boolean ours = callBetweenPolls(subscription -> subscription.accept(arrival.delivery()));
+    callBetweenPolls(subscription -> subscription.poll(0, Duration.ZERO));
     return ours;
   }
 
@@ -127,7 +131,7 @@ public final class Member implements AutoCloseable {
   @SuppressWarnings("deprecation")
   public boolean release(Arrival arrival, Duration delay) {
     Optional<Boolean> released =
-        call(
+        callBetweenPolls(
             subscription -> {
               try {
                 return Optional.of(subscription.release(arrival.delivery(), delay));
@@ -142,7 +146,7 @@ public final class Member implements AutoCloseable {
   /** Leaves, and then tries to accept this delivery. */
   public boolean acceptAfterLeaving(Arrival arrival) {
     boolean accepted =
-        call(
+        callBetweenPolls(
             subscription -> {
               leaving = true;
               subscription.close();
@@ -153,8 +157,8 @@ public final class Member implements AutoCloseable {
   }
 
   /** Sets how many deliveries each poll requests from now on. */
-  public void want(int max) {
-    wanted = max;
+  public void setPollSize(int max) {
+    pollSize = max;
   }
 
   public List<Arrival> arrivals() {
@@ -167,7 +171,7 @@ public final class Member implements AutoCloseable {
   }
 
   /** The latest delivery of this text; there must be one. */
-  public Arrival latest(String text) {
+  public Arrival latestArrival(String text) {
     return arrivals.stream()
         .filter(arrival -> arrival.text().equals(text))
         .reduce((earlier, later) -> later)
@@ -175,22 +179,22 @@ public final class Member implements AutoCloseable {
   }
 
   /** How often this text was delivered. */
-  public long count(String text) {
+  public long countArrivals(String text) {
     return arrivals.stream().filter(arrival -> arrival.text().equals(text)).count();
   }
 
   /** The lanes that were revoked or lost at any time. */
-  public Set<Integer> gone() {
-    return Set.copyOf(gone);
+  public Set<Integer> revokedOrLostLanes() {
+    return Set.copyOf(revokedOrLostLanes);
   }
 
   /** The lanes that were lost at any time. */
-  public Set<Integer> lost() {
-    return Set.copyOf(lost);
+  public Set<Integer> lostLanes() {
+    return Set.copyOf(lostLanes);
   }
 
   /** Fails if the member's thread has ended with an exception. */
-  void check() {
+  void assertNotFailed() {
     Throwable problem = failure;
     if (problem != null) {
       throw new AssertionError("The member ended by an exception: " + problem, problem);
@@ -201,15 +205,15 @@ public final class Member implements AutoCloseable {
   @Override
   public void close() {
     leaving = true;
-    within(left, "leave the group");
+    awaitResult(leftGroup, "leave the group");
   }
 
-  private <T> T within(CompletableFuture<T> result, String what) {
+  private <T> T awaitResult(CompletableFuture<T> result, String what) {
     try {
-      return result.get(patience.toMillis(), TimeUnit.MILLISECONDS);
+      return result.get(awaitTimeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
-      check();
-      throw new AssertionError("A member did not " + what + " within " + patience);
+      assertNotFailed();
+      throw new AssertionError("A member did not " + what + " within " + awaitTimeout);
     } catch (ExecutionException e) {
       throw new AssertionError("A member failed to " + what + ": " + e.getCause(), e.getCause());
     } catch (InterruptedException e) {
@@ -221,19 +225,19 @@ public final class Member implements AutoCloseable {
   private final class Witness implements LaneListener {
     @Override
     public void assigned(Set<Integer> more) {
-      lanes.addAll(more);
+      assignedLanes.addAll(more);
     }
 
     @Override
     public void revoking(Set<Integer> fewer) {
-      lanes.removeAll(fewer);
-      gone.addAll(fewer);
-      fewer.forEach(lane -> terms.merge(lane, 1, Integer::sum));
+      assignedLanes.removeAll(fewer);
+      revokedOrLostLanes.addAll(fewer);
+      fewer.forEach(lane -> revocationsByLane.merge(lane, 1, Integer::sum));
     }
 
     @Override
     public void lost(Set<Integer> fewer) {
-      lost.addAll(fewer);
+      lostLanes.addAll(fewer);
       revoking(fewer);
     }
   }

@@ -33,29 +33,29 @@ public final class Migration {
   private static final int KEYS = 7;
 
   /** The messages between two steps. */
-  private static final int PROGRESS = 40;
+  private static final int MESSAGES_PER_STEP = 40;
 
   /** The most messages that are sent and not handled, beside those that a step asks for. */
-  private static final int AHEAD = 3 * PROGRESS;
+  private static final int MAX_UNHANDLED = 3 * MESSAGES_PER_STEP;
 
   /** The old programs, and what their replacements need. */
   public interface Pair {
     /** Sends by the old producer, and waits for the broker's confirm. */
-    void send(String key, String text) throws Exception;
+    void sendByOldProducer(String key, String text) throws Exception;
 
     /** Starts the old consumer. */
-    AutoCloseable consume(Consumer<String> handler) throws Exception;
+    AutoCloseable startOldConsumer(Consumer<String> handler) throws Exception;
 
     /** Prepares the broker for the new consumer, and configures it. */
-    ConsumerBuilder consumer() throws Exception;
+    ConsumerBuilder prepareNewConsumer() throws Exception;
 
     /** The text in a message that the new consumer received. */
-    default String read(Received message) {
+    default String readText(Received message) {
       return message.text();
     }
 
     /** A message of the new producer, without a key. */
-    Message message(String text);
+    Message newMessage(String text);
 
     /**
      * Runs between the old producer's last message and the new one's first.
@@ -70,7 +70,7 @@ public final class Migration {
     }
 
     /** How many handled messages the old consumer left unacknowledged, which may be repeated. */
-    default long unacknowledged() {
+    default long unacknowledgedCount() {
       return 0;
     }
 
@@ -86,40 +86,40 @@ public final class Migration {
 
   private final Bowline bowline;
   private final Pair pair;
-  private final List<Integer> repeated = new ArrayList<>();
-  private final Set<Integer> distinct = new LinkedHashSet<>();
-  private final Semaphore room = new Semaphore(AHEAD);
-  private final ReentrantLock sending = new ReentrantLock(true);
-  private final FutureTask<Boolean> traffic = new FutureTask<>(this::sendAll);
-  private final List<AutoCloseable> running = new ArrayList<>();
-  private final AtomicInteger byOld = new AtomicInteger();
-  private final AtomicInteger byNew = new AtomicInteger();
+  private final List<Integer> repeatedNumbers = new ArrayList<>();
+  private final Set<Integer> handledNumbers = new LinkedHashSet<>();
+  private final Semaphore sendPermits = new Semaphore(MAX_UNHANDLED);
+  private final ReentrantLock sendLock = new ReentrantLock(true);
+  private final FutureTask<Boolean> traffic = new FutureTask<>(this::sendUntilStopped);
+  private final List<AutoCloseable> runningClients = new ArrayList<>();
+  private final AtomicInteger oldConsumerCalls = new AtomicInteger();
+  private final AtomicInteger newConsumerCalls = new AtomicInteger();
   private volatile CompletableFuture<Boolean> resumed = CompletableFuture.completedFuture(true);
   private Sender sender;
-  private volatile int sent;
-  private volatile boolean over;
+  private volatile int sentCount;
+  private volatile boolean trafficStopped;
 
   public Migration(Bowline bowline, Pair pair) {
     this.bowline = bowline;
     this.pair = pair;
-    this.sender = pair::send;
+    this.sender = pair::sendByOldProducer;
   }
 
   /** Moves the consumer, then the producer. */
-  public void consumerFirst() throws Exception {
-    run(true);
+  public void migrateConsumerFirst() throws Exception {
+    runMigration(true);
   }
 
   /** Moves the producer, then the consumer. */
-  public void producerFirst() throws Exception {
-    run(false);
+  public void migrateProducerFirst() throws Exception {
+    runMigration(false);
   }
 
-  private void run(boolean consumerFirst) throws Exception {
+  private void runMigration(boolean consumerFirst) throws Exception {
     try {
-      running.add(pair.consume(text -> handle(text, byOld)));
+      runningClients.add(pair.startOldConsumer(text -> handleText(text, oldConsumerCalls)));
       new Thread(traffic, "migration-traffic").start();
-      awaitHandled(PROGRESS);
+      awaitHandled(MESSAGES_PER_STEP);
       if (consumerFirst) {
         moveConsumer();
         moveProducer();
@@ -129,34 +129,38 @@ public final class Migration {
       }
       stopTraffic();
       traffic.get();
-      awaitHandled(sent);
+      awaitHandled(sentCount);
     } finally {
-      resume();
+      resumeHandling();
       stopTraffic();
-      for (AutoCloseable each : running) {
+      for (AutoCloseable each : runningClients) {
         each.close();
       }
     }
-    check();
+    assertAllHandledInOrder();
   }
 
   private void moveConsumer() throws Exception {
     if (pair.consumersOverlap()) {
       startNewConsumer();
-      int before = byOld.get();
-      await("the old consumer continues", () -> byOld.get() >= before + PROGRESS);
-      running.remove(0).close();
+      int before = oldConsumerCalls.get();
+      awaitUnlessTrafficFails(
+          "the old consumer continues", () -> oldConsumerCalls.get() >= before + MESSAGES_PER_STEP);
+      runningClients.remove(0).close();
     } else {
-      running.remove(0).close();
+      runningClients.remove(0).close();
       awaitMoreSent();
       startNewConsumer();
     }
-    awaitHandled(sent + PROGRESS);
+    awaitHandled(sentCount + MESSAGES_PER_STEP);
   }
 
   private void startNewConsumer() throws Exception {
-    running.add(pair.consumer().start(message -> handle(pair.read(message), byNew)));
-    await("the new consumer handles messages", () -> byNew.get() >= PROGRESS);
+    runningClients.add(
+        pair.prepareNewConsumer()
+            .start(message -> handleText(pair.readText(message), newConsumerCalls)));
+    awaitUnlessTrafficFails(
+        "the new consumer handles messages", () -> newConsumerCalls.get() >= MESSAGES_PER_STEP);
   }
 
   /**
@@ -166,89 +170,93 @@ public final class Migration {
   private void moveProducer() throws Exception {
     resumed = new CompletableFuture<>();
     awaitMoreSent();
-    sending.lock();
+    sendLock.lock();
     try {
-      pair.beforeNewProducer(this::resume);
+      pair.beforeNewProducer(this::resumeHandling);
       ReliableProducer producer = bowline.producer("migrated").open();
-      running.add(producer);
-      sender = (key, text) -> producer.send(pair.message(text).key(key)).get();
+      runningClients.add(producer);
+      sender = (key, text) -> producer.send(pair.newMessage(text).key(key)).get();
     } finally {
-      sending.unlock();
+      sendLock.unlock();
     }
     awaitMoreSent();
-    resume();
-    awaitHandled(sent + PROGRESS);
+    resumeHandling();
+    awaitHandled(sentCount + MESSAGES_PER_STEP);
   }
 
-  private void resume() {
+  private void resumeHandling() {
     resumed.complete(true);
   }
 
-  private boolean sendAll() throws Exception {
-    for (room.acquire(); !over; room.acquire()) {
-      sending.lock();
+  private boolean sendUntilStopped() throws Exception {
+    for (sendPermits.acquire(); !trafficStopped; sendPermits.acquire()) {
+      sendLock.lock();
       try {
-        int number = sent;
+        int number = sentCount;
         sender.send("key-" + number % KEYS, Integer.toString(number));
-        sent = number + 1;
+        sentCount = number + 1;
       } finally {
-        sending.unlock();
+        sendLock.unlock();
       }
     }
     return true;
   }
 
   private void stopTraffic() {
-    over = true;
-    room.release();
+    trafficStopped = true;
+    sendPermits.release();
   }
 
-  private void handle(String text, AtomicInteger calls) {
+  private void handleText(String text, AtomicInteger calls) {
     resumed.join();
-    record(Integer.parseInt(text));
+    recordHandled(Integer.parseInt(text));
     calls.incrementAndGet();
   }
 
-  private synchronized void record(int number) {
-    if (distinct.add(number)) {
-      room.release();
+  private synchronized void recordHandled(int number) {
+    if (handledNumbers.add(number)) {
+      sendPermits.release();
     } else {
-      repeated.add(number);
+      repeatedNumbers.add(number);
     }
   }
 
-  private synchronized int count() {
-    return distinct.size();
+  private synchronized int handledCount() {
+    return handledNumbers.size();
   }
 
   private void awaitMoreSent() throws InterruptedException, ExecutionException {
-    int messages = sent + PROGRESS;
-    room.release(PROGRESS);
-    await(messages + " messages are sent", () -> sent >= messages);
+    int messages = sentCount + MESSAGES_PER_STEP;
+    sendPermits.release(MESSAGES_PER_STEP);
+    awaitUnlessTrafficFails(messages + " messages are sent", () -> sentCount >= messages);
   }
 
   private void awaitHandled(int messages) throws InterruptedException, ExecutionException {
-    await(messages + " messages are handled", () -> count() >= messages);
+    awaitUnlessTrafficFails(messages + " messages are handled", () -> handledCount() >= messages);
   }
 
-  private void await(String what, BooleanSupplier holds)
+  private void awaitUnlessTrafficFails(String what, BooleanSupplier holds)
       throws InterruptedException, ExecutionException {
-    BooleanSupplier failed = () -> !over && traffic.isDone();
+    BooleanSupplier failed = () -> !trafficStopped && traffic.isDone();
     Patience.until(
         what,
         () -> holds.getAsBoolean() || failed.getAsBoolean(),
-        () -> count() + " of " + sent + " handled");
+        () -> handledCount() + " of " + sentCount + " handled");
     if (failed.getAsBoolean()) {
       traffic.get();
     }
   }
 
-  private synchronized void check() {
-    assertEquals(IntStream.range(0, sent).boxed().toList(), distinct.stream().sorted().toList());
-    assertTrue(repeated.size() <= pair.unacknowledged(), () -> "Handled again: " + repeated);
+  private synchronized void assertAllHandledInOrder() {
+    assertEquals(
+        IntStream.range(0, sentCount).boxed().toList(), handledNumbers.stream().sorted().toList());
+    assertTrue(
+        repeatedNumbers.size() <= pair.unacknowledgedCount(),
+        () -> "Handled again: " + repeatedNumbers);
     for (int key = 0; key < KEYS && pair.keepsOrder(); key++) {
       int wanted = key;
-      List<Integer> ofKey = distinct.stream().filter(number -> number % KEYS == wanted).toList();
+      List<Integer> ofKey =
+          handledNumbers.stream().filter(number -> number % KEYS == wanted).toList();
       assertEquals(ofKey.stream().sorted().toList(), ofKey, "the order of key " + key);
     }
   }

@@ -18,12 +18,12 @@ import java.util.function.BooleanSupplier;
  */
 public final class Round {
   private static final int KEYS = 8;
-  private static final Duration PACE = Duration.ofMillis(20);
+  private static final Duration ROUND_INTERVAL = Duration.ofMillis(20);
 
   private final Environment env;
   private final Place place;
-  private final List<String> sent = new ArrayList<>();
-  private int number;
+  private final List<String> sentTexts = new ArrayList<>();
+  private int roundNumber;
 
   public Round(Environment env, Place place) {
     this.env = env;
@@ -31,30 +31,30 @@ public final class Round {
   }
 
   /** Sends rounds until the condition is true or the time is over. */
-  public void untilHolds(Duration time, BooleanSupplier holds) {
+  public void sendUntil(Duration time, BooleanSupplier holds) {
     long deadline = System.nanoTime() + time.toNanos();
     while (!holds.getAsBoolean() && deadline - System.nanoTime() > 0) {
       Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
-      number++;
+      roundNumber++;
       for (int i = 0; i < KEYS; i++) {
         // These keys fall in each of two, three or four lanes; k0 to k7 leave two of four empty.
         String key = "key-" + i;
-        String text = key + ":" + number;
+        String text = key + ":" + roundNumber;
         sends.put(text, env.sendKeyed(place, key, text));
       }
-      sends.values().forEach(env::confirmed);
-      sent.addAll(sends.keySet());
-      env.holdsWithin(PACE, holds);
+      sends.values().forEach(env::awaitReceipt);
+      sentTexts.addAll(sends.keySet());
+      env.holdsWithin(ROUND_INTERVAL, holds);
     }
   }
 
   /** All texts, each "key:number", in the order of sending. */
-  public List<String> sent() {
-    return sent;
+  public List<String> sentTexts() {
+    return sentTexts;
   }
 
   /** These texts, those of a key together and in their order. */
-  public static Map<String, List<String>> byKey(List<String> texts) {
+  public static Map<String, List<String>> groupByKey(List<String> texts) {
     Map<String, List<String>> keys = new TreeMap<>();
     for (String text : texts) {
       String key = text.substring(0, text.indexOf(':'));
@@ -67,13 +67,14 @@ public final class Round {
    * Finds places where a member received a number of a key and then, during the same assignment of
    * the lane, not the next one.
    */
-  public static List<String> holes(List<Arrival> arrivals) {
+  public static List<String> findSkippedNumbers(List<Arrival> arrivals) {
     record Line(int term, String key) {}
     List<String> holes = new ArrayList<>();
     Map<Line, Integer> latest = new HashMap<>();
     for (Arrival arrival : arrivals) {
       int colon = arrival.text().indexOf(':');
-      Line line = new Line(arrival.term().number(), arrival.text().substring(0, colon));
+      Line line =
+          new Line(arrival.assignment().revocationCount(), arrival.text().substring(0, colon));
       int number = Integer.parseInt(arrival.text().substring(colon + 1));
       int before = latest.getOrDefault(line, number - 1);
       if (number > before + 1) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Messages that a faulty transport could change. */
 public final class Samples {
-  private static final int MANY = 40;
+  private static final int MANY_HEADERS = 40;
 
   private Samples() {}
 
@@ -24,14 +24,16 @@ public final class Samples {
    * Messages for lane 0: without a key, with an empty key, other alphabets, control characters,
    * empty and many headers.
    */
-  public static List<Outgoing> of(String topic) {
+  public static List<Outgoing> edgeCaseMessages(String topic) {
     return List.of(
-        message(topic, "plain", Map.of("type", "Order"), bytes(10)),
-        message(topic, null, Map.of(), bytes(1)),
-        message(topic, "", Map.of("empty", "", "blank", "  ", "padded", " x "), bytes(256)),
-        message(topic, "k\u00e4se \u4f60\u597d", Map.of(), new byte[0]),
-        message(topic, "\ud83e\uded8 = & % ; ,", foreign(), new byte[] {0, -1, 13, 10}),
-        message(topic, "many", many(), bytes(1_000)));
+        messageWithHeaders(topic, "plain", Map.of("type", "Order"), bytesOfEveryValue(10)),
+        messageWithHeaders(topic, null, Map.of(), bytesOfEveryValue(1)),
+        messageWithHeaders(
+            topic, "", Map.of("empty", "", "blank", "  ", "padded", " x "), bytesOfEveryValue(256)),
+        messageWithHeaders(topic, "k\u00e4se \u4f60\u597d", Map.of(), new byte[0]),
+        messageWithHeaders(
+            topic, "\ud83e\uded8 = & % ; ,", unusualHeaders(), new byte[] {0, -1, 13, 10}),
+        messageWithHeaders(topic, "many", manyHeaders(), bytesOfEveryValue(1_000)));
   }
 
   /** A message with this text and without a key. */
@@ -40,11 +42,11 @@ public final class Samples {
   }
 
   public static Outgoing message(String topic, int lane, @Nullable String key, byte[] body) {
-    return message(new Outgoing("", topic, lane, key, Map.of(), body));
+    return withIdAndStamp(new Outgoing("", topic, lane, key, Map.of(), body));
   }
 
   /** A key with this prefix that belongs to this lane; the same at each call. */
-  public static String key(String prefix, int lane, int lanes) {
+  public static String keyInLane(String prefix, int lane, int lanes) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> prefix + "-" + i)
         .filter(key -> Lanes.of(key, lanes) == lane)
@@ -52,7 +54,7 @@ public final class Samples {
         .orElseThrow();
   }
 
-  public static byte[] bytes(int length) {
+  public static byte[] bytesOfEveryValue(int length) {
     byte[] bytes = new byte[length];
     for (int i = 0; i < length; i++) {
       bytes[i] = (byte) (i * 31 + i / 256);
@@ -60,11 +62,11 @@ public final class Samples {
     return bytes;
   }
 
-  public static String[] texts(String prefix, int count) {
+  public static String[] numberedTexts(String prefix, int count) {
     return IntStream.range(0, count).mapToObj(i -> prefix + i).toArray(String[]::new);
   }
 
-  private static Map<String, String> foreign() {
+  private static Map<String, String> unusualHeaders() {
     return Map.of(
         "letters", "\u00fc\u00df \u4f60\u597d \ud83d\ude00",
         "control", "tab\tline\nreturn\rone\u0001two\u0002end",
@@ -72,20 +74,20 @@ public final class Samples {
         "X-Mixed.Case_name", "kept");
   }
 
-  private static Map<String, String> many() {
+  private static Map<String, String> manyHeaders() {
     Map<String, String> headers = new LinkedHashMap<>();
-    for (int i = 0; i < MANY; i++) {
+    for (int i = 0; i < MANY_HEADERS; i++) {
       headers.put("header-" + i, "value " + i);
     }
     return headers;
   }
 
-  private static Outgoing message(
+  private static Outgoing messageWithHeaders(
       String topic, @Nullable String key, Map<String, String> headers, byte[] body) {
-    return message(new Outgoing("", topic, 0, key, headers, body));
+    return withIdAndStamp(new Outgoing("", topic, 0, key, headers, body));
   }
 
-  private static Outgoing message(Outgoing plain) {
+  private static Outgoing withIdAndStamp(Outgoing plain) {
     String id = UUID.randomUUID().toString();
     Map<String, String> headers = new LinkedHashMap<>(plain.headers());
     headers.put(StampCodec.HEADER, StampCodec.write(new Stamp(id, "conformance", 1, null)));

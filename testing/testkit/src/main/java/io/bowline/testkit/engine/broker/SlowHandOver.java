@@ -9,11 +9,11 @@ import java.util.TreeSet;
 
 /** The listener of a member whose handlers need a second to finish when lanes are revoked. */
 public final class SlowHandOver implements LaneListener {
-  private static final Duration FINISHING = Duration.ofSeconds(1);
+  private static final Duration HAND_OVER_DELAY = Duration.ofSeconds(1);
 
   private final Environment env;
-  private final Set<Integer> owned = new HashSet<>();
-  private final Set<Integer> shared = new TreeSet<>();
+  private final Set<Integer> ownedLanes = new HashSet<>();
+  private final Set<Integer> sharedLanes = new TreeSet<>();
   private boolean handedOver;
 
   /** Creates a listener that compares its lanes with what the environment's members receive. */
@@ -23,21 +23,21 @@ public final class SlowHandOver implements LaneListener {
 
   @Override
   public void assigned(Set<Integer> lanes) {
-    owned.addAll(lanes);
+    ownedLanes.addAll(lanes);
   }
 
   @Override
   public void revoking(Set<Integer> lanes) {
     if (!lanes.isEmpty()) {
-      env.holdsWithin(FINISHING, () -> false);
+      env.holdsWithin(HAND_OVER_DELAY, () -> false);
       lost(lanes);
     }
   }
 
   @Override
   public void lost(Set<Integer> lanes) {
-    noteShared();
-    handedOver |= owned.removeAll(lanes);
+    recordSharedLanes();
+    handedOver |= ownedLanes.removeAll(lanes);
   }
 
   public boolean hasHandedOver() {
@@ -45,14 +45,14 @@ public final class SlowHandOver implements LaneListener {
   }
 
   /** The lanes of which another member received a message while this one owned them. */
-  public Set<Integer> shared() {
-    return shared;
+  public Set<Integer> sharedLanes() {
+    return sharedLanes;
   }
 
-  public void noteShared() {
-    env.seen().stream()
+  public void recordSharedLanes() {
+    env.allArrivals().stream()
         .map(arrival -> arrival.delivery().lane())
-        .filter(owned::contains)
-        .forEach(shared::add);
+        .filter(ownedLanes::contains)
+        .forEach(sharedLanes::add);
   }
 }

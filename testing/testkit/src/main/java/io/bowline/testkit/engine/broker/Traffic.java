@@ -30,21 +30,21 @@ public final class Traffic {
   public static final int LANES = 3;
 
   /** The most sends without a result. */
-  private static final int AT_ONCE = 500;
+  private static final int MAX_SENDS_IN_FLIGHT = 500;
 
   private final Environment env;
   private final Place place;
   private final ReliableProducer producer;
-  private final Map<String, Integer> sent = new HashMap<>();
-  private final Map<String, Integer> handled = new HashMap<>();
-  private final List<String> early = new ArrayList<>();
-  private long progress;
+  private final Map<String, Integer> lastSentByKey = new HashMap<>();
+  private final Map<String, Integer> lastHandledByKey = new HashMap<>();
+  private final List<String> orderViolations = new ArrayList<>();
+  private long handledCount;
 
   public Traffic(Environment env, Connected broker) {
     this.env = env;
-    this.place = env.place(LANES);
+    this.place = env.createTopic(LANES);
     this.producer = new ProducerBuilder(broker, "shop").order(Order.PIPELINED).open();
-    env.atEnd(producer::close);
+    env.addCleanup(producer::close);
   }
 
   public Place place() {
@@ -52,7 +52,7 @@ public final class Traffic {
   }
 
   /** This many keys of a lane that begin with this name; the same at each call. */
-  public static List<String> keys(String name, int lane, int count) {
+  public static List<String> keysInLane(String name, int lane, int count) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> name + "-" + i)
         .filter(key -> laneOf(key) == lane)
@@ -67,27 +67,27 @@ public final class Traffic {
   /** Sends a run of this length for one key after the other, and waits for the receipts. */
   public void sendRuns(List<String> keys, int length) {
     // The producer may interleave keys that it has at the same time.
-    keys.forEach(key -> send(Collections.nCopies(length, key)));
+    keys.forEach(key -> sendToKeys(Collections.nCopies(length, key)));
   }
 
   /** Sends this many messages to a lane, with 20 keys in turn, and waits for the receipts. */
   public void sendSpread(int lane, int count) {
-    List<String> keys = keys("spread", lane, 20);
-    send(IntStream.range(0, count).mapToObj(i -> keys.get(i % keys.size())).toList());
+    List<String> keys = keysInLane("spread", lane, 20);
+    sendToKeys(IntStream.range(0, count).mapToObj(i -> keys.get(i % keys.size())).toList());
   }
 
-  private void send(List<String> keys) {
-    for (int from = 0; from < keys.size(); from += AT_ONCE) {
+  private void sendToKeys(List<String> keys) {
+    for (int from = 0; from < keys.size(); from += MAX_SENDS_IN_FLIGHT) {
       List<Message> messages =
-          keys.subList(from, Math.min(keys.size(), from + AT_ONCE)).stream()
-              .map(this::next)
+          keys.subList(from, Math.min(keys.size(), from + MAX_SENDS_IN_FLIGHT)).stream()
+              .map(this::nextMessage)
               .toList();
       assertEquals(List.of(), producer.sendAll(messages).join().unconfirmed());
     }
   }
 
-  private synchronized Message next(String key) {
-    int number = sent.merge(key, 1, Integer::sum);
+  private synchronized Message nextMessage(String key) {
+    int number = lastSentByKey.merge(key, 1, Integer::sum);
     return Message.to(place.topic()).key(key).text(Integer.toString(number));
   }
 
@@ -95,25 +95,26 @@ public final class Traffic {
   public synchronized void handle(Received message) {
     String key = message.key().orElseThrow();
     int number = Integer.parseInt(message.text());
-    int before = handled.getOrDefault(key, 0);
+    int before = lastHandledByKey.getOrDefault(key, 0);
     if (number > before + 1) {
-      early.add(key + ": " + number + " after " + before);
+      orderViolations.add(key + ": " + number + " after " + before);
     }
     if (number > before) {
-      handled.put(key, number);
-      progress++;
+      lastHandledByKey.put(key, number);
+      handledCount++;
     }
   }
 
   /** The numbers of messages that have not been handled, for those of these keys that have any. */
-  public synchronized Map<String, Integer> left(Predicate<String> keys) {
+  public synchronized Map<String, Integer> unhandledByKey(Predicate<String> keys) {
     Map<String, Integer> left = new TreeMap<>();
-    sent.forEach((key, count) -> left.put(key, count - handled.getOrDefault(key, 0)));
+    lastSentByKey.forEach(
+        (key, count) -> left.put(key, count - lastHandledByKey.getOrDefault(key, 0)));
     left.entrySet().removeIf(one -> one.getValue() == 0 || !keys.test(one.getKey()));
     return left;
   }
 
-  public static Predicate<String> ofLanes(IntPredicate lanes) {
+  public static Predicate<String> keyFilterForLanes(IntPredicate lanes) {
     return key -> lanes.test(laneOf(key));
   }
 
@@ -124,31 +125,31 @@ public final class Traffic {
 
   /** Waits for the messages, with a step that runs before each check. */
   public void awaitHandled(String what, Predicate<String> keys, Runnable step) {
-    BooleanSupplier done = () -> left(keys).isEmpty();
+    BooleanSupplier done = () -> unhandledByKey(keys).isEmpty();
     // The timeout starts again with each step of progress, since a backlog may be of any
     // length.
     while (!done.getAsBoolean()) {
-      long before = progress();
+      long before = handledCount();
       env.await(
           what + " to be handled",
           () -> {
             step.run();
-            return progress() > before || done.getAsBoolean();
+            return handledCount() > before || done.getAsBoolean();
           },
-          () -> "unhandled: " + left(keys));
+          () -> "unhandled: " + unhandledByKey(keys));
       env.holdsWithin(
-          Environment.SOON,
+          Environment.SHORT_TIMEOUT,
           () -> {
             step.run();
             return done.getAsBoolean();
           });
     }
     synchronized (this) {
-      assertEquals(List.of(), early, "messages before an earlier one of their key");
+      assertEquals(List.of(), orderViolations, "messages before an earlier one of their key");
     }
   }
 
-  private synchronized long progress() {
-    return progress;
+  private synchronized long handledCount() {
+    return handledCount;
   }
 }

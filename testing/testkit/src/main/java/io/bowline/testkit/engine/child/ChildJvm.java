@@ -31,20 +31,20 @@ import java.util.function.Predicate;
  */
 public final class ChildJvm {
   /** The line that a child prints when it is ready. */
-  static final String JOINED = "joined";
+  static final String READY_LINE = "joined";
 
   /** The beginning of a line with a count. */
-  static final String PROGRESS = "progress ";
+  static final String PROGRESS_PREFIX = "progress ";
 
   private static final int TAIL_LINES = 40;
-  private static final List<String> OPTIONS = List.of("-Xmx192m", "-Dfile.encoding=UTF-8");
+  private static final List<String> JVM_OPTIONS = List.of("-Xmx192m", "-Dfile.encoding=UTF-8");
 
   private final Process process;
-  private final Path arguments;
-  private final DataOutputStream input;
-  private final Deque<String> tail = new ArrayDeque<>();
+  private final Path argumentFile;
+  private final DataOutputStream childStdin;
+  private final Deque<String> diagnosticLines = new ArrayDeque<>();
   private final List<Thread> readers = new ArrayList<>();
-  private final CompletableFuture<Boolean> joined = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> readySignal = new CompletableFuture<>();
   private volatile long progress;
 
   /** The settings of a child; their text form contains no secret. */
@@ -52,10 +52,10 @@ public final class ChildJvm {
     void write(DataOutputStream out) throws IOException;
   }
 
-  private ChildJvm(Process process, Path arguments) {
+  private ChildJvm(Process process, Path argumentFile) {
     this.process = process;
-    this.arguments = arguments;
-    this.input = new DataOutputStream(process.getOutputStream());
+    this.argumentFile = argumentFile;
+    this.childStdin = new DataOutputStream(process.getOutputStream());
   }
 
   /** Starts a child that reports only its progress, and returns when it has joined. */
@@ -72,43 +72,44 @@ public final class ChildJvm {
   static ChildJvm start(Class<?> main, Settings settings, Predicate<String> understood) {
     try {
       Path arguments = Files.createTempFile("bowline-member", ".args");
-      JavaCommand java = JavaCommand.of(main).options(OPTIONS);
+      JavaCommand java = JavaCommand.of(main).options(JVM_OPTIONS);
       ChildJvm child = new ChildJvm(new ProcessBuilder(java.toList(arguments)).start(), arguments);
-      child.follow(child.process.getInputStream(), line -> child.heard(line, understood));
-      child.follow(child.process.getErrorStream(), child::complained);
+      child.startOutputReader(
+          child.process.getInputStream(), line -> child.onOutputLine(line, understood));
+      child.startOutputReader(child.process.getErrorStream(), child::addDiagnostic);
       // The child's standard input stays open: when it closes, the child knows that this JVM
       // has ended.
-      settings.write(child.input);
-      child.input.flush();
-      child.awaitJoined(settings);
+      settings.write(child.childStdin);
+      child.childStdin.flush();
+      child.awaitReady(settings);
       return child;
     } catch (IOException e) {
       throw new UncheckedIOException("Starting a process for " + settings, e);
     }
   }
 
-  private void awaitJoined(Settings settings) {
+  private void awaitReady(Settings settings) {
     boolean there = false;
     try {
       there =
-          joined
+          readySignal
               .completeOnTimeout(false, Patience.limit().toSeconds(), TimeUnit.SECONDS)
               .applyToEither(process.onExit().thenApply(ended -> false), yes -> yes)
               .get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException e) {
-      complained("waiting for it failed: " + e);
+      addDiagnostic("waiting for it failed: " + e);
     }
     if (!there) {
       kill();
       String when =
           "it ended, or did not join within " + Patience.limit().toSeconds() + " s; it said:\n";
-      throw new IllegalStateException("Starting " + settings + ": " + when + said());
+      throw new IllegalStateException("Starting " + settings + ": " + when + diagnostics());
     }
   }
 
-  private void follow(InputStream stream, Consumer<String> listener) {
+  private void startOutputReader(InputStream stream, Consumer<String> listener) {
     Thread reader = new Thread(() -> readAll(stream, listener), "member-process-reader");
     reader.setDaemon(true);
     readers.add(reader);
@@ -121,12 +122,12 @@ public final class ChildJvm {
         listener.accept(line);
       }
     } catch (IOException e) {
-      complained("its output ended: " + e);
+      addDiagnostic("its output ended: " + e);
     }
   }
 
   /** Waits until all output of the ended process has been read. */
-  private void readUp() {
+  private void awaitOutputRead() {
     try {
       for (Thread reader : readers) {
         reader.join(TimeUnit.SECONDS.toMillis(5));
@@ -136,29 +137,29 @@ public final class ChildJvm {
     }
   }
 
-  private void heard(String line, Predicate<String> understood) {
-    if (line.equals(JOINED)) {
-      joined.complete(true);
-    } else if (line.startsWith(PROGRESS)) {
-      progress = Long.parseLong(line.substring(PROGRESS.length()));
+  private void onOutputLine(String line, Predicate<String> understood) {
+    if (line.equals(READY_LINE)) {
+      readySignal.complete(true);
+    } else if (line.startsWith(PROGRESS_PREFIX)) {
+      progress = Long.parseLong(line.substring(PROGRESS_PREFIX.length()));
     } else if (!understood.test(line)) {
-      complained(line);
+      addDiagnostic(line);
     }
   }
 
-  private void complained(String line) {
-    synchronized (tail) {
-      tail.addLast(line);
-      if (tail.size() > TAIL_LINES) {
-        tail.removeFirst();
+  private void addDiagnostic(String line) {
+    synchronized (diagnosticLines) {
+      diagnosticLines.addLast(line);
+      if (diagnosticLines.size() > TAIL_LINES) {
+        diagnosticLines.removeFirst();
       }
     }
   }
 
   /** The child's last lines of standard error and of unrecognised output, for failure messages. */
-  public String said() {
-    synchronized (tail) {
-      return String.join("\n", tail);
+  public String diagnostics() {
+    synchronized (diagnosticLines) {
+      return String.join("\n", diagnosticLines);
     }
   }
 
@@ -176,23 +177,24 @@ public final class ChildJvm {
    *
    * @throws AssertionError if it fails, or has not ended within this time
    */
-  public void leave(Duration within) {
+  public void stopGracefully(Duration within) {
     try {
-      input.write('l');
-      input.flush();
+      childStdin.write('l');
+      childStdin.flush();
     } catch (IOException e) {
-      throw new UncheckedIOException("Writing to process " + pid() + ", which said:\n" + said(), e);
+      throw new UncheckedIOException(
+          "Writing to process " + pid() + ", which said:\n" + diagnostics(), e);
     }
-    if (!endsWithin(within.toMillis()) || status() != 0) {
+    if (!awaitExit(within.toMillis()) || exitStatus() != 0) {
       throw new AssertionError(
           "Process %d did not end in order within %s; it said:%n%s"
-              .formatted(pid(), within, said()));
+              .formatted(pid(), within, diagnostics()));
     }
     kill();
   }
 
   /** Waits until the child has ended by itself; false if it still runs after this time. */
-  public boolean endsWithin(long millis) {
+  public boolean awaitExit(long millis) {
     try {
       return process.waitFor(millis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -202,7 +204,7 @@ public final class ChildJvm {
   }
 
   /** The child's exit status, once it has ended. */
-  public int status() {
+  public int exitStatus() {
     return process.exitValue();
   }
 
@@ -227,11 +229,11 @@ public final class ChildJvm {
   public void kill() {
     process.toHandle().destroyForcibly();
     process.onExit().join();
-    readUp();
+    awaitOutputRead();
     try {
-      Files.deleteIfExists(arguments);
+      Files.deleteIfExists(argumentFile);
     } catch (IOException e) {
-      complained("its argument file stays: " + e);
+      addDiagnostic("its argument file stays: " + e);
     }
   }
 }

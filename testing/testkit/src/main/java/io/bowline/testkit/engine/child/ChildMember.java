@@ -8,13 +8,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** The parent's side of a {@link MemberProcess}. */
 public final class ChildMember implements OtherMember {
   private final ChildJvm jvm;
-  private final List<String> received;
-  private final List<String> settled;
+  private final List<String> receivedTexts;
+  private final List<String> settledTexts;
 
-  private ChildMember(ChildJvm jvm, List<String> received, List<String> settled) {
+  private ChildMember(ChildJvm jvm, List<String> receivedTexts, List<String> settledTexts) {
     this.jvm = jvm;
-    this.received = received;
-    this.settled = settled;
+    this.receivedTexts = receivedTexts;
+    this.settledTexts = settledTexts;
   }
 
   /** Starts a member, and returns when it has subscribed. */
@@ -26,23 +26,23 @@ public final class ChildMember implements OtherMember {
             MemberProcess.class,
             settings,
             line ->
-                begins(line, MemberProcess.GOT, received)
-                    || begins(line, MemberProcess.SETTLED, settled));
+                collectIfPrefixed(line, MemberProcess.RECEIVED_PREFIX, received)
+                    || collectIfPrefixed(line, MemberProcess.SETTLED_PREFIX, settled));
     return new ChildMember(jvm, received, settled);
   }
 
-  private static boolean begins(String line, String start, List<String> rest) {
+  private static boolean collectIfPrefixed(String line, String start, List<String> rest) {
     return line.startsWith(start) && rest.add(line.substring(start.length()));
   }
 
   @Override
   public List<String> received() {
-    return List.copyOf(received);
+    return List.copyOf(receivedTexts);
   }
 
   @Override
   public List<String> settled() {
-    return List.copyOf(settled);
+    return List.copyOf(settledTexts);
   }
 
   @Override
@@ -57,6 +57,6 @@ public final class ChildMember implements OtherMember {
 
   @Override
   public String toString() {
-    return "a member in process " + jvm.pid() + ", which last said:\n" + jvm.said();
+    return "a member in process " + jvm.pid() + ", which last said:\n" + jvm.diagnostics();
   }
 }

@@ -16,15 +16,15 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * The main class of a process that creates ids. It writes each one to a file, and prints at
  * intervals how many there are. If none is available it retries. It ends in order after {@link
- * ChildJvm#leave}, and at once when its standard input ends.
+ * ChildJvm#stopGracefully}, and at once when its standard input ends.
  */
 public final class IdProcess {
-  private static final int AT_ONCE = 100;
-  private static final long PAUSE = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final int IDS_PER_BATCH = 100;
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final IdSettings settings;
   private final Parent parent;
-  private final CountDownLatch leaving = new CountDownLatch(1);
+  private final CountDownLatch stopRequested = new CountDownLatch(1);
 
   private IdProcess(IdSettings settings, Parent parent) {
     this.settings = settings;
@@ -35,27 +35,27 @@ public final class IdProcess {
   public static void main(String[] arguments) throws Exception {
     Parent parent = Parent.attach();
     IdProcess process = new IdProcess(IdSettings.read(parent.input()), parent);
-    Thread drawing = new Thread(process::draw, "drawing");
+    Thread drawing = new Thread(process::generateIds, "drawing");
     drawing.start();
-    if (parent.awaitLeave()) {
-      process.leaving.countDown();
+    if (parent.awaitStopRequest()) {
+      process.stopRequested.countDown();
       drawing.join();
     }
     Runtime.getRuntime().halt(0);
   }
 
-  private void draw() {
+  private void generateIds() {
     try (BufferedWriter file = Files.newBufferedWriter(settings.file())) {
-      MessageIds ids = open();
-      parent.joined();
+      MessageIds ids = openIdsWithRetries();
+      parent.reportReady();
       long drawn = 0;
-      while (leaving.getCount() > 0 && drawn < settings.most()) {
-        drawn += some(ids, file);
+      while (stopRequested.getCount() > 0 && drawn < settings.maxIds()) {
+        drawn += writeIdBatch(ids, file);
         file.flush();
-        parent.progress(drawn);
-        LockSupport.parkNanos(PAUSE);
+        parent.reportProgress(drawn);
+        LockSupport.parkNanos(PAUSE_NANOS);
       }
-      leaving.await();
+      stopRequested.await();
       if (ids instanceof AutoCloseable open) {
         open.close();
       }
@@ -65,33 +65,33 @@ public final class IdProcess {
     }
   }
 
-  private MessageIds open() throws ReflectiveOperationException {
-    Opener opener = Parent.instance(settings.opener(), Opener.class);
+  private MessageIds openIdsWithRetries() throws ReflectiveOperationException {
+    Opener opener = Parent.newInstance(settings.openerClassName(), Opener.class);
     Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(settings.skewMillis()));
     while (true) {
       try {
         return opener.open(settings.address(), settings.name(), clock);
       } catch (IdsUnavailable notYet) {
-        LockSupport.parkNanos(100 * PAUSE);
+        LockSupport.parkNanos(100 * PAUSE_NANOS);
       }
     }
   }
 
-  private static int some(MessageIds ids, BufferedWriter file) throws IOException {
+  private static int writeIdBatch(MessageIds ids, BufferedWriter file) throws IOException {
     int drawn = 0;
     try {
-      while (drawn < AT_ONCE) {
+      while (drawn < IDS_PER_BATCH) {
         String id = ids.next();
         file.write(id);
         file.write('\n');
         drawn++;
       }
     } catch (IdsUnavailable notNow) {
-      LockSupport.parkNanos(10 * PAUSE);
+      LockSupport.parkNanos(10 * PAUSE_NANOS);
     } catch (RuntimeException trouble) {
       // For example, a paused process holds the lock on a row of the store.
       System.err.println(trouble);
-      LockSupport.parkNanos(10 * PAUSE);
+      LockSupport.parkNanos(10 * PAUSE_NANOS);
     }
     return drawn;
   }

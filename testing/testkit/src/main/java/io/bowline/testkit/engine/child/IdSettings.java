@@ -9,25 +9,25 @@ import java.nio.file.Path;
 /**
  * The settings of an {@link IdProcess}.
  *
- * @param opener the class that opens its ids
+ * @param openerClassName the class that opens its ids
  * @param address of the store; may contain a password
  * @param name the shared name in the store
  * @param skewMillis by how much its clock is ahead
  * @param file the file for its ids
- * @param most how many ids it creates
+ * @param maxIds how many ids it creates
  */
 public record IdSettings(
-    String opener, String address, String name, long skewMillis, Path file, long most)
+    String openerClassName, String address, String name, long skewMillis, Path file, long maxIds)
     implements ChildJvm.Settings {
 
   @Override
   public void write(DataOutputStream out) throws IOException {
-    out.writeUTF(opener);
+    out.writeUTF(openerClassName);
     out.writeUTF(address);
     out.writeUTF(name);
     out.writeLong(skewMillis);
     out.writeUTF(file.toString());
-    out.writeLong(most);
+    out.writeLong(maxIds);
   }
 
   static IdSettings read(DataInputStream in) throws IOException {
@@ -43,6 +43,6 @@ public record IdSettings(
   /** Describes the settings without the address, which may contain a password. */
   @Override
   public String toString() {
-    return opener + " of " + name + ", clock ahead by " + skewMillis + " ms, to " + file;
+    return openerClassName + " of " + name + ", clock ahead by " + skewMillis + " ms, to " + file;
   }
 }

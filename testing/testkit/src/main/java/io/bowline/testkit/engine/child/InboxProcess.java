@@ -21,7 +21,7 @@ import java.util.Set;
 /**
  * The main class of a consumer with an inbox. Its broker is in its own memory and starts empty with
  * it: it sends every message twice, under the same id. It prints how many were acknowledged, ends
- * in order after {@link ChildJvm#leave}, and at once when its standard input ends.
+ * in order after {@link ChildJvm#stopGracefully}, and at once when its standard input ends.
  */
 public final class InboxProcess {
   private static final String GROUP = "billing";
@@ -29,7 +29,7 @@ public final class InboxProcess {
 
   private final InboxSettings settings;
   private final Parent parent;
-  private final Set<String> done = new HashSet<>();
+  private final Set<String> handledIds = new HashSet<>();
 
   private InboxProcess(InboxSettings settings, Parent parent) {
     this.settings = settings;
@@ -42,39 +42,40 @@ public final class InboxProcess {
     InboxProcess process = new InboxProcess(InboxSettings.read(parent.input()), parent);
     try (Bowline bowline = Bowline.connect("memory://inbox")) {
       bowline.admin().ensure(TopicSpec.of(process.settings.topic()).lanes(4).groups(GROUP));
-      ReliableConsumer consumer = process.start(bowline);
-      parent.joined();
-      process.send(bowline);
-      if (parent.awaitLeave()) {
+      ReliableConsumer consumer = process.startConsumer(bowline);
+      parent.reportReady();
+      process.sendEachMessageTwice(bowline);
+      if (parent.awaitStopRequest()) {
         parent.print(consumer.close(ReliableConsumer.DEFAULT_DRAIN));
       }
       Runtime.getRuntime().halt(0);
     }
   }
 
-  private ReliableConsumer start(Bowline bowline) throws ReflectiveOperationException {
-    InboxKills.Opener opener = Parent.instance(settings.opener(), InboxKills.Opener.class);
-    Handler inbox = opener.open(settings.address(), GROUP, this::deduct);
+  private ReliableConsumer startConsumer(Bowline bowline) throws ReflectiveOperationException {
+    InboxKills.Opener opener =
+        Parent.newInstance(settings.openerClassName(), InboxKills.Opener.class);
+    Handler inbox = opener.open(settings.address(), GROUP, this::applyEffect);
     return bowline
         .consumer(settings.topic(), GROUP)
         .retry(Retry.forever().backoff(Duration.ofMillis(5), Duration.ofMillis(200)))
         .start(
             message -> {
               inbox.handle(message);
-              print(message);
+              reportProgress(message);
             });
   }
 
   /** Prints one line at a time, so that the last one has the highest count. */
-  private synchronized void print(Received message) {
-    if (done.add(message.id())) {
-      parent.progress(done.size());
+  private synchronized void reportProgress(Received message) {
+    if (handledIds.add(message.id())) {
+      parent.reportProgress(handledIds.size());
     }
   }
 
-  private void send(Bowline bowline) {
+  private void sendEachMessageTwice(Bowline bowline) {
     ReliableProducer producer = bowline.producer("trade").open();
-    for (int i = settings.first(); i < settings.end(); i++) {
+    for (int i = settings.firstNumber(); i < settings.endNumber(); i++) {
       Message message = Message.to(settings.topic()).key("k" + i % KEYS).id("m" + i).text("m" + i);
       // The copy has another key, so that it may be handled at the same time as the original.
       Message copy = Message.to(settings.topic()).key("copy" + i % KEYS).id("m" + i).text("m" + i);
@@ -83,12 +84,14 @@ public final class InboxProcess {
   }
 
   /** Inserts one row for the message, and updates one that all messages share. */
-  private void deduct(Received message, Connection connection) throws SQLException {
-    change(connection, "insert into " + settings.table() + " values (?, 1)", message.id());
-    change(connection, "update " + settings.table() + " set n = n + 1 where id = ?", "balance");
+  private void applyEffect(Received message, Connection connection) throws SQLException {
+    executeUpdate(connection, "insert into " + settings.table() + " values (?, 1)", message.id());
+    executeUpdate(
+        connection, "update " + settings.table() + " set n = n + 1 where id = ?", "balance");
   }
 
-  private static void change(Connection connection, String sql, String id) throws SQLException {
+  private static void executeUpdate(Connection connection, String sql, String id)
+      throws SQLException {
     try (PreparedStatement change = connection.prepareStatement(sql)) {
       change.setString(1, id);
       change.executeUpdate();

@@ -8,24 +8,29 @@ import java.io.IOException;
 /**
  * The settings of an {@link InboxProcess}.
  *
- * @param opener the class that opens its inbox
+ * @param openerClassName the class that opens its inbox
  * @param address of the database; may contain a password
  * @param table the table of its effects
- * @param first the number of the first message
- * @param end the number after the last message
+ * @param firstNumber the number of the first message
+ * @param endNumber the number after the last message
  */
 public record InboxSettings(
-    String opener, String address, String topic, String table, int first, int end)
+    String openerClassName,
+    String address,
+    String topic,
+    String table,
+    int firstNumber,
+    int endNumber)
     implements ChildJvm.Settings {
 
   @Override
   public void write(DataOutputStream out) throws IOException {
-    out.writeUTF(opener);
+    out.writeUTF(openerClassName);
     out.writeUTF(address);
     out.writeUTF(topic);
     out.writeUTF(table);
-    out.writeInt(first);
-    out.writeInt(end);
+    out.writeInt(firstNumber);
+    out.writeInt(endNumber);
   }
 
   static InboxSettings read(DataInputStream in) throws IOException {
@@ -36,6 +41,6 @@ public record InboxSettings(
   /** Describes the settings without the address, which may contain a password. */
   @Override
   public String toString() {
-    return opener + " with messages " + first + " to " + end + " of " + topic;
+    return openerClassName + " with messages " + firstNumber + " to " + endNumber + " of " + topic;
   }
 }

@@ -18,18 +18,18 @@ import java.util.List;
  * test.
  */
 final class MemberProcess {
-  static final String GOT = "got ";
-  static final String SETTLED = "settled ";
-  private static final Duration WAIT = Duration.ofMillis(200);
+  static final String RECEIVED_PREFIX = "got ";
+  static final String SETTLED_PREFIX = "settled ";
+  private static final Duration POLL_WAIT = Duration.ofMillis(200);
 
   private final MemberSettings settings;
   private final Parent parent;
-  private int toAccept;
+  private int acceptsLeft;
 
   private MemberProcess(MemberSettings settings, Parent parent) {
     this.settings = settings;
     this.parent = parent;
-    this.toAccept = settings.accepts();
+    this.acceptsLeft = settings.deliveriesToAccept();
   }
 
   /** Runs until it is killed, or standard input ends. */
@@ -39,38 +39,38 @@ final class MemberProcess {
     Thread watch =
         new Thread(
             () -> {
-              parent.awaitLeave();
+              parent.awaitStopRequest();
               Runtime.getRuntime().halt(0);
             },
             "parent-watch");
     watch.setDaemon(true);
     watch.start();
-    new MemberProcess(settings, parent).run();
+    new MemberProcess(settings, parent).runPollLoop();
   }
 
-  private void run() {
+  private void runPollLoop() {
     try (Transport transport = Transports.open(settings.config());
         Subscription subscription = transport.subscribe(settings.spec(), new IgnoringListener())) {
-      parent.joined();
+      parent.reportReady();
       while (!Thread.currentThread().isInterrupted()) {
-        pump(subscription);
+        pollAndReport(subscription);
       }
     }
   }
 
-  private void pump(Subscription subscription) {
+  private void pollAndReport(Subscription subscription) {
     List<String> accepted = new ArrayList<>();
-    for (Delivery delivery : subscription.poll(10, WAIT)) {
+    for (Delivery delivery : subscription.poll(10, POLL_WAIT)) {
       String text = new String(delivery.body(), UTF_8);
-      parent.print(GOT + text);
-      if (toAccept > 0 && subscription.accept(delivery)) {
-        toAccept--;
+      parent.print(RECEIVED_PREFIX + text);
+      if (acceptsLeft > 0 && subscription.accept(delivery)) {
+        acceptsLeft--;
         accepted.add(text);
       }
     }
     if (!accepted.isEmpty()) {
       subscription.poll(0, Duration.ZERO);
-      accepted.forEach(text -> parent.print(SETTLED + text));
+      accepted.forEach(text -> parent.print(SETTLED_PREFIX + text));
     }
   }
 }

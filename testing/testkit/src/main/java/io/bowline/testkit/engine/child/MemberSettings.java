@@ -17,7 +17,7 @@ import java.util.Map;
  * contains a password, and command lines are visible to other users.
  */
 public record MemberSettings(
-    String address, TransportConfig config, SubscriptionSpec spec, int accepts)
+    String address, TransportConfig config, SubscriptionSpec spec, int deliveriesToAccept)
     implements ChildJvm.Settings {
 
   @Override
@@ -26,7 +26,7 @@ public record MemberSettings(
     out.writeUTF(spec.topic());
     out.writeUTF(spec.group());
     out.writeInt(spec.maxUnsettled());
-    out.writeInt(accepts);
+    out.writeInt(deliveriesToAccept);
   }
 
   static MemberSettings read(DataInputStream in) throws IOException {

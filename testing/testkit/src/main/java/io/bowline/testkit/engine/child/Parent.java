@@ -29,21 +29,21 @@ public final class Parent {
   }
 
   /** Reports that the child is ready. */
-  public void joined() {
-    print(ChildJvm.JOINED);
+  public void reportReady() {
+    print(ChildJvm.READY_LINE);
   }
 
   /** Reports a count, which the parent reads by {@link ChildJvm#progress}. */
-  void progress(long count) {
-    print(ChildJvm.PROGRESS + count);
+  void reportProgress(long count) {
+    print(ChildJvm.PROGRESS_PREFIX + count);
   }
 
   public void print(Object line) {
     out.println(line);
   }
 
-  /** Waits for {@link ChildJvm#leave}; returns false if the parent has ended instead. */
-  public boolean awaitLeave() {
+  /** Waits for {@link ChildJvm#stopGracefully}; returns false if the parent has ended instead. */
+  public boolean awaitStopRequest() {
     try {
       return in.read() >= 0;
     } catch (IOException ended) {
@@ -53,7 +53,7 @@ public final class Parent {
   }
 
   /** Creates an object of a class that the parent has named. */
-  static <T> T instance(String name, Class<T> type) throws ReflectiveOperationException {
+  static <T> T newInstance(String name, Class<T> type) throws ReflectiveOperationException {
     return Class.forName(name).asSubclass(type).getDeclaredConstructor().newInstance();
   }
 }

@@ -25,7 +25,8 @@ public final class WithoutJars {
       throws IOException, ReflectiveOperationException {
     // The loader is never closed: threads of clients may still load classes after the program
     // has returned.
-    ClassLoader loader = new URLClassLoader(without(jars), ClassLoader.getPlatformClassLoader());
+    ClassLoader loader =
+        new URLClassLoader(classPathWithout(jars), ClassLoader.getPlatformClassLoader());
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
     thread.setContextClassLoader(loader);
@@ -40,7 +41,7 @@ public final class WithoutJars {
     }
   }
 
-  private static URL[] without(String jars) throws IOException {
+  private static URL[] classPathWithout(String jars) throws IOException {
     String[] all = System.getProperty("java.class.path").split(File.pathSeparator, -1);
     List<URL> kept = new ArrayList<>();
     for (String path : all) {

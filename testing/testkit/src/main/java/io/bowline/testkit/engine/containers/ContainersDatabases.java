@@ -11,11 +11,11 @@ import org.testcontainers.containers.GenericContainer;
 
 /** Runs the published images of the databases, without passwords, only reachable from this host. */
 public final class ContainersDatabases {
-  private static final int POSTGRES = 5432;
-  private static final int MARIADB = 3306;
-  private static final int MONGODB = 27017;
-  private static final int REDIS = 6379;
-  private static final int ZOOKEEPER = 2181;
+  private static final int POSTGRES_PORT = 5432;
+  private static final int MARIADB_PORT = 3306;
+  private static final int MONGODB_PORT = 27017;
+  private static final int REDIS_PORT = 6379;
+  private static final int ZOOKEEPER_PORT = 2181;
 
   private ContainersDatabases() {}
 
@@ -26,35 +26,37 @@ public final class ContainersDatabases {
   public static ContainersServer postgres(String image, String host) {
     int port = FreePorts.take(1).get(0);
     GenericContainer<?> container =
-        ContainersPorts.container(image)
+        ContainersPorts.newContainer(image)
             .withEnv("POSTGRES_HOST_AUTH_METHOD", "trust")
             .withCommand("postgres", "-c", "max_connections=200");
-    ContainersPorts.publish(container, host, Map.of(port, POSTGRES));
+    ContainersPorts.publishPorts(container, host, Map.of(port, POSTGRES_PORT));
     String address = "jdbc:postgresql://%s:%d/postgres?user=postgres".formatted(host, port);
-    BooleanSupplier serves = () -> DatabaseProbe.POSTGRES.answered(host, port);
-    return new ContainersServer(container, image, address, "listening on IPv4 address").and(serves);
+    BooleanSupplier serves = () -> DatabaseProbe.POSTGRES.isReady(host, port);
+    return new ContainersServer(container, image, address, "listening on IPv4 address")
+        .withReadinessCheck(serves);
   }
 
   public static ContainersServer mariaDb(String image, String host) {
     int port = FreePorts.take(1).get(0);
     GenericContainer<?> container =
-        ContainersPorts.container(image)
+        ContainersPorts.newContainer(image)
             .withEnv("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "1")
             .withEnv("MARIADB_DATABASE", "bowline")
             .withCommand("mariadbd", "--skip-name-resolve", "--max-connections=200");
-    ContainersPorts.publish(container, host, Map.of(port, MARIADB));
+    ContainersPorts.publishPorts(container, host, Map.of(port, MARIADB_PORT));
     String address = "jdbc:mariadb://%s:%d/bowline?user=root&sslMode=disable".formatted(host, port);
-    BooleanSupplier serves = () -> DatabaseProbe.MARIADB.answered(host, port);
-    return new ContainersServer(container, image, address, "port: " + MARIADB).and(serves);
+    BooleanSupplier serves = () -> DatabaseProbe.MARIADB.isReady(host, port);
+    return new ContainersServer(container, image, address, "port: " + MARIADB_PORT)
+        .withReadinessCheck(serves);
   }
 
   public static ContainersServer redis(String image, String host) {
     int port = FreePorts.take(1).get(0);
     GenericContainer<?> container =
-        ContainersPorts.container(image)
+        ContainersPorts.newContainer(image)
             .withCommand(
                 "redis-server", "--save", "", "--appendonly", "yes", "--appendfsync", "always");
-    ContainersPorts.publish(container, host, Map.of(port, REDIS));
+    ContainersPorts.publishPorts(container, host, Map.of(port, REDIS_PORT));
     return new ContainersServer(
         container, image, "redis://%s:%d".formatted(host, port), "Ready to accept connections");
   }
@@ -66,30 +68,32 @@ public final class ContainersDatabases {
   public static ContainersServer mongoDb(String image, String host) {
     int port = FreePorts.take(1).get(0);
     GenericContainer<?> container =
-        ContainersPorts.container(image)
+        ContainersPorts.newContainer(image)
             .withCommand("mongod", "--replSet", "bowline", "--bind_ip_all");
-    ContainersPorts.publish(container, host, Map.of(port, MONGODB));
+    ContainersPorts.publishPorts(container, host, Map.of(port, MONGODB_PORT));
     String node = host + ":" + port;
     BooleanSupplier serves =
         () -> {
-          MongoCommands.initiate(node, "bowline", List.of("localhost:" + MONGODB));
+          MongoCommands.initiateReplicaSet(node, "bowline", List.of("localhost:" + MONGODB_PORT));
           return MongoCommands.isPrimary(node);
         };
     String address = "mongodb://" + node + "/bowline?directConnection=true";
-    return new ContainersServer(container, image, address, "Waiting for connections").and(serves);
+    return new ContainersServer(container, image, address, "Waiting for connections")
+        .withReadinessCheck(serves);
   }
 
   public static ContainersServer zooKeeper(String image, String host) {
     int port = FreePorts.take(1).get(0);
     GenericContainer<?> container =
-        ContainersPorts.container(image)
+        ContainersPorts.newContainer(image)
             .withEnv("ZOO_TICK_TIME", "500")
             .withEnv("ZOO_MAX_CLIENT_CNXNS", "0")
             .withEnv("ZOO_CFG_EXTRA", "minSessionTimeout=1000 maxSessionTimeout=600000")
             .withEnv("JVMFLAGS", "-Dznode.container.checkIntervalMs=1000");
-    ContainersPorts.publish(container, host, Map.of(port, ZOOKEEPER));
+    ContainersPorts.publishPorts(container, host, Map.of(port, ZOOKEEPER_PORT));
     String address = "zookeeper://%s:%d".formatted(host, port);
-    BooleanSupplier serves = () -> DatabaseProbe.ZOOKEEPER.answered(host, port);
-    return new ContainersServer(container, image, address, "binding to port").and(serves);
+    BooleanSupplier serves = () -> DatabaseProbe.ZOOKEEPER.isReady(host, port);
+    return new ContainersServer(container, image, address, "binding to port")
+        .withReadinessCheck(serves);
   }
 }

@@ -25,39 +25,39 @@ public final class ContainersEngine {
   private static final Path USUAL_SOCKET = Path.of("/var/run/docker.sock");
 
   /** The time limit for the connection, and that for the answer. */
-  private static final Duration ANSWER_WITHIN = Duration.ofMillis(400);
+  private static final Duration PING_TIMEOUT = Duration.ofMillis(400);
 
-  private static final String PING = "GET /_ping HTTP/1.0\r\nHost: docker\r\n\r\n";
+  private static final String PING_REQUEST = "GET /_ping HTTP/1.0\r\nHost: docker\r\n\r\n";
 
   private ContainersEngine() {}
 
   /** Whether the engine named by DOCKER_HOST, or the one at the usual socket, answers a ping. */
-  public static boolean answers() {
+  public static boolean isReachable() {
     String named = System.getenv("DOCKER_HOST");
     URI engine =
         named == null || named.isBlank() ? URI.create("unix://" + USUAL_SOCKET) : URI.create(named);
-    return answers(engine);
+    return isReachable(engine);
   }
 
-  public static boolean answers(URI engine) {
+  public static boolean isReachable(URI engine) {
     Optional<SocketAddress> address = addressOf(engine);
     if (address.isEmpty()) {
       return false;
     }
-    try (SocketChannel channel = open(address.get());
+    try (SocketChannel channel = openChannel(address.get());
         Selector selector = Selector.open()) {
       channel.configureBlocking(false);
       SelectionKey key = channel.register(selector, SelectionKey.OP_CONNECT);
       if (!channel.connect(address.get())) {
-        selector.select(ANSWER_WITHIN.toMillis());
+        selector.select(PING_TIMEOUT.toMillis());
         if (!channel.finishConnect()) {
           return false;
         }
       }
-      channel.write(ByteBuffer.wrap(PING.getBytes(StandardCharsets.US_ASCII)));
+      channel.write(ByteBuffer.wrap(PING_REQUEST.getBytes(StandardCharsets.US_ASCII)));
       key.interestOps(SelectionKey.OP_READ);
       selector.selectedKeys().clear();
-      selector.select(ANSWER_WITHIN.toMillis());
+      selector.select(PING_TIMEOUT.toMillis());
       ByteBuffer answer = ByteBuffer.allocate(64);
       channel.read(answer);
       // Engines reached over TLS answer a plain ping by 400: they are there all the same.
@@ -79,7 +79,7 @@ public final class ContainersEngine {
         : Optional.of(new InetSocketAddress(engine.getHost(), engine.getPort()));
   }
 
-  private static SocketChannel open(SocketAddress address) throws IOException {
+  private static SocketChannel openChannel(SocketAddress address) throws IOException {
     return address instanceof UnixDomainSocketAddress
         ? SocketChannel.open(StandardProtocolFamily.UNIX)
         : SocketChannel.open();

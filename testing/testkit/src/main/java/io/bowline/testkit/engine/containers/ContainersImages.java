@@ -13,10 +13,10 @@ import org.testcontainers.DockerClientFactory;
 /** Ensures within a time limit that the engine has an image. */
 public final class ContainersImages {
 
-  static final int PULL_WITHIN_SECONDS = 300;
+  static final int PULL_TIMEOUT_SECONDS = 300;
 
   /** Testcontainers first starts its own helpers, whose images it may have to pull too. */
-  private static final int CLIENT_WITHIN_SECONDS = 60;
+  private static final int CLIENT_TIMEOUT_SECONDS = 60;
 
   private ContainersImages() {}
 
@@ -25,17 +25,17 @@ public final class ContainersImages {
    *
    * @throws IllegalStateException if the engine cannot be used or the image cannot be pulled
    */
-  public static String hostWith(String image) {
-    DockerClient client = client();
+  public static String ensureImageAndGetHost(String image) {
+    DockerClient client = awaitDockerClient();
     try {
       client.inspectImageCmd(image).exec();
     } catch (NotFoundException notLocal) {
-      pull(client, image);
+      pullImage(client, image);
     }
     return DockerClientFactory.instance().dockerHostIpAddress();
   }
 
-  private static void pull(DockerClient client, String image) {
+  private static void pullImage(DockerClient client, String image) {
     boolean tagged = image.substring(image.lastIndexOf('/') + 1).contains(":");
     String reference = tagged ? image : image + ":latest";
     try {
@@ -43,9 +43,9 @@ public final class ContainersImages {
           client
               .pullImageCmd(reference)
               .exec(new PullImageResultCallback())
-              .awaitCompletion(PULL_WITHIN_SECONDS, TimeUnit.SECONDS);
+              .awaitCompletion(PULL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       if (!complete) {
-        throw new IllegalStateException("not pulled within " + PULL_WITHIN_SECONDS + " s");
+        throw new IllegalStateException("not pulled within " + PULL_TIMEOUT_SECONDS + " s");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -53,7 +53,7 @@ public final class ContainersImages {
     }
   }
 
-  private static DockerClient client() {
+  private static DockerClient awaitDockerClient() {
     CompletableFuture<DockerClient> found = new CompletableFuture<>();
     Thread finder =
         new Thread(
@@ -68,10 +68,10 @@ public final class ContainersImages {
     finder.setDaemon(true);
     finder.start();
     try {
-      return found.get(CLIENT_WITHIN_SECONDS, TimeUnit.SECONDS);
+      return found.get(CLIENT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "Testcontainers is not ready after " + CLIENT_WITHIN_SECONDS + " s", e);
+          "Testcontainers is not ready after " + CLIENT_TIMEOUT_SECONDS + " s", e);
     } catch (ExecutionException e) {
       throw new IllegalStateException("Testcontainers says " + e.getCause(), e);
     } catch (InterruptedException e) {

@@ -19,17 +19,17 @@ public final class ContainersPorts {
 
   private ContainersPorts() {}
 
-  static GenericContainer<?> container(String image) {
+  static GenericContainer<?> newContainer(String image) {
     return new GenericContainer<>(DockerImageName.parse(image));
   }
 
   /** Maps ports of the host to ports of the container; with a local engine only for this host. */
-  static void publish(
+  static void publishPorts(
       GenericContainer<?> container, String host, Map<Integer, Integer> insideByOutside) {
     container.withCreateContainerCmdModifier(
         command -> {
           List<PortBinding> bindings =
-              insideByOutside.entrySet().stream().map(each -> binding(host, each)).toList();
+              insideByOutside.entrySet().stream().map(each -> toPortBinding(host, each)).toList();
           hostConfig(command).withPortBindings(bindings);
           command.withExposedPorts(bindings.stream().map(PortBinding::getExposedPort).toList());
         });
@@ -45,7 +45,7 @@ public final class ContainersPorts {
     return fresh;
   }
 
-  public static PortBinding binding(String host, Entry<Integer, Integer> insideByOutside) {
+  public static PortBinding toPortBinding(String host, Entry<Integer, Integer> insideByOutside) {
     int outside = insideByOutside.getKey();
     Binding where =
         isLoopback(host) ? Binding.bindIpAndPort("127.0.0.1", outside) : Binding.bindPort(outside);

@@ -13,13 +13,13 @@ import org.testcontainers.images.builder.Transferable;
  */
 public final class ContainersRecipes {
 
-  private static final int AMQP = 5672;
-  private static final int MANAGEMENT = 15672;
-  private static final int CONTROLLER = 9093;
+  private static final int AMQP_PORT = 5672;
+  private static final int RABBITMQ_MANAGEMENT_PORT = 15672;
+  private static final int KAFKA_CONTROLLER_PORT = 9093;
 
-  private static final String NAMESRV = "listenPort=%d\n";
+  private static final String ROCKETMQ_NAMESRV_CONFIG = "listenPort=%d\n";
 
-  private static final String BROKER =
+  private static final String ROCKETMQ_BROKER_CONFIG =
       """
       brokerClusterName=DefaultCluster
       brokerName=broker-a
@@ -38,7 +38,7 @@ public final class ContainersRecipes {
       channelExpiredTimeout=20000
       """;
 
-  private static final String PROXY =
+  private static final String ROCKETMQ_PROXY_CONFIG =
       """
       {
         "rocketMQClusterName": "DefaultCluster",
@@ -83,8 +83,9 @@ public final class ContainersRecipes {
 
   public static ContainersServer rabbitmq(String image, String host) {
     List<Integer> ports = FreePorts.take(2);
-    GenericContainer<?> container = ContainersPorts.container(image);
-    ContainersPorts.publish(container, host, Map.of(ports.get(0), AMQP, ports.get(1), MANAGEMENT));
+    GenericContainer<?> container = ContainersPorts.newContainer(image);
+    ContainersPorts.publishPorts(
+        container, host, Map.of(ports.get(0), AMQP_PORT, ports.get(1), RABBITMQ_MANAGEMENT_PORT));
     String address =
         "rabbitmq://guest:guest@%1$s:%2$d?management=http://%1$s:%3$d"
             .formatted(host, ports.get(0), ports.get(1));
@@ -94,7 +95,7 @@ public final class ContainersRecipes {
   public static ContainersServer kafka(String image, String host) {
     int port = FreePorts.take(1).get(0);
     GenericContainer<?> container =
-        ContainersPorts.container(image)
+        ContainersPorts.newContainer(image)
             .withEnv("KAFKA_NODE_ID", "1")
             .withEnv("KAFKA_PROCESS_ROLES", "broker,controller")
             .withEnv("KAFKA_LISTENERS", "PLAINTEXT://:%d,CONTROLLER://:9093".formatted(port))
@@ -103,7 +104,7 @@ public final class ContainersRecipes {
             .withEnv("KAFKA_INTER_BROKER_LISTENER_NAME", "PLAINTEXT")
             .withEnv(
                 "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT")
-            .withEnv("KAFKA_CONTROLLER_QUORUM_VOTERS", "1@localhost:" + CONTROLLER)
+            .withEnv("KAFKA_CONTROLLER_QUORUM_VOTERS", "1@localhost:" + KAFKA_CONTROLLER_PORT)
             .withEnv("KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR", "1")
             .withEnv("KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS", "1")
             .withEnv("KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR", "1")
@@ -121,7 +122,7 @@ public final class ContainersRecipes {
             .withEnv("KAFKA_BROKER_HEARTBEAT_INTERVAL_MS", "200")
             .withEnv("KAFKA_LOG_DIRS", "/tmp/bowline-kafka-data")
             .withEnv("KAFKA_HEAP_OPTS", "-Xms256m -Xmx256m");
-    ContainersPorts.publish(container, host, Map.of(port, port));
+    ContainersPorts.publishPorts(container, host, Map.of(port, port));
     return new ContainersServer(
         container, image, "kafka://%s:%d".formatted(host, port), "Kafka Server started");
   }
@@ -132,21 +133,23 @@ public final class ContainersRecipes {
     int grpc = ports.get(1);
     int broker = FreePorts.takeWithLower(2);
     GenericContainer<?> container =
-        ContainersPorts.container(image)
+        ContainersPorts.newContainer(image)
             .withEnv("JAVA_OPT_EXT", "-Xms384m -Xmx384m -Xmn128m -Dtls.server.mode=disabled")
             .withCopyToContainer(
-                Transferable.of(NAMESRV.formatted(namesrv)), "/tmp/bowline-namesrv.conf")
+                Transferable.of(ROCKETMQ_NAMESRV_CONFIG.formatted(namesrv)),
+                "/tmp/bowline-namesrv.conf")
             .withCopyToContainer(
-                Transferable.of(BROKER.formatted(namesrv, broker, host)),
+                Transferable.of(ROCKETMQ_BROKER_CONFIG.formatted(namesrv, broker, host)),
                 "/tmp/bowline-broker.conf")
             .withCopyToContainer(
-                Transferable.of(PROXY.formatted(namesrv, host, grpc)), "/tmp/bowline-proxy.json")
+                Transferable.of(ROCKETMQ_PROXY_CONFIG.formatted(namesrv, host, grpc)),
+                "/tmp/bowline-proxy.json")
             .withCreateContainerCmdModifier(
                 command ->
                     command
                         .withEntrypoint("sh", "-c", ROCKETMQ_SCRIPT.formatted(namesrv, broker))
                         .withCmd(List.of()));
-    ContainersPorts.publish(
+    ContainersPorts.publishPorts(
         container,
         host,
         Map.of(namesrv, namesrv, grpc, grpc, broker, broker, broker - 2, broker - 2));

@@ -16,14 +16,14 @@ import org.testcontainers.containers.GenericContainer;
 /** A broker in a container with fixed ports; the engine kills and restarts it. */
 public final class ContainersServer implements BrokerServer {
 
-  private static final Duration POLL = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final int TAIL_CHARS = 4000;
 
   private final GenericContainer<?> container;
   private final String image;
   private final String address;
   private final String readyLine;
-  private BooleanSupplier serves = () -> true;
+  private BooleanSupplier readinessCheck = () -> true;
 
   /**
    * Prepares a server; {@link #create} starts it.
@@ -38,8 +38,8 @@ public final class ContainersServer implements BrokerServer {
   }
 
   /** An additional condition for being ready. */
-  ContainersServer and(BooleanSupplier condition) {
-    serves = condition;
+  ContainersServer withReadinessCheck(BooleanSupplier condition) {
+    readinessCheck = condition;
     return this;
   }
 
@@ -71,10 +71,10 @@ public final class ContainersServer implements BrokerServer {
 
   @Override
   public void kill() {
-    thaw();
-    client().killContainerCmd(container.getContainerId()).exec();
+    resumeIfPaused();
+    dockerClient().killContainerCmd(container.getContainerId()).exec();
     // The wait throws if the container is still running at its end.
-    client()
+    dockerClient()
         .waitContainerCmd(container.getContainerId())
         .exec(new WaitContainerResultCallback())
         .awaitStatusCode(Patience.limit().toSeconds(), TimeUnit.SECONDS);
@@ -82,40 +82,40 @@ public final class ContainersServer implements BrokerServer {
 
   @Override
   public void start() {
-    int before = timesReady();
-    client().startContainerCmd(container.getContainerId()).exec();
+    int before = countReadyLines();
+    dockerClient().startContainerCmd(container.getContainerId()).exec();
     awaitReady(before + 1);
   }
 
   @Override
   public void pause() {
-    client().pauseContainerCmd(container.getContainerId()).exec();
+    dockerClient().pauseContainerCmd(container.getContainerId()).exec();
   }
 
   @Override
   public void resume() {
-    client().unpauseContainerCmd(container.getContainerId()).exec();
+    dockerClient().unpauseContainerCmd(container.getContainerId()).exec();
   }
 
   @Override
   public void close() {
     if (container.getContainerId() != null) {
-      thaw();
+      resumeIfPaused();
       container.stop();
     }
   }
 
   /** Resumes the container if it is paused, because engines refuse to kill a paused container. */
-  private void thaw() {
-    if (Boolean.TRUE.equals(state().getPaused())) {
+  private void resumeIfPaused() {
+    if (Boolean.TRUE.equals(inspectState().getPaused())) {
       resume();
     }
   }
 
   private void awaitReady(int times) {
     long end = System.nanoTime() + Patience.limit().toNanos();
-    while (timesReady() < times || !serves.getAsBoolean()) {
-      boolean runs = Boolean.TRUE.equals(state().getRunning());
+    while (countReadyLines() < times || !readinessCheck.getAsBoolean()) {
+      boolean runs = Boolean.TRUE.equals(inspectState().getRunning());
       if (!runs || System.nanoTime() - end > 0) {
         throw new IllegalStateException(
             "%s %s; the end of its log:%n%s"
@@ -129,14 +129,14 @@ public final class ContainersServer implements BrokerServer {
   }
 
   private static void pauseBeforeNextLook() {
-    LockSupport.parkNanos(POLL.toNanos());
+    LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     if (Thread.currentThread().isInterrupted()) {
       throw new IllegalStateException("Interrupted while waiting for a container");
     }
   }
 
   /** Counts the ready lines, since a container's log continues after a restart. */
-  private int timesReady() {
+  private int countReadyLines() {
     return (int) container.getLogs().lines().filter(line -> line.contains(readyLine)).count();
   }
 
@@ -145,11 +145,11 @@ public final class ContainersServer implements BrokerServer {
     return log.substring(Math.max(0, log.length() - TAIL_CHARS));
   }
 
-  private ContainerState state() {
-    return client().inspectContainerCmd(container.getContainerId()).exec().getState();
+  private ContainerState inspectState() {
+    return dockerClient().inspectContainerCmd(container.getContainerId()).exec().getState();
   }
 
-  private static DockerClient client() {
+  private static DockerClient dockerClient() {
     return DockerClientFactory.instance().client();
   }
 }

@@ -21,11 +21,11 @@ import java.util.Map;
  * Thread-safe; for one process at a time.
  */
 final class AttemptFile implements AttemptStore, AutoCloseable {
-  private static final char BEGAN = '+';
-  private static final char FORGIVEN = '-';
-  private static final char CLEARED = '0';
+  private static final char BEGIN_EVENT = '+';
+  private static final char FORGIVE_EVENT = '-';
+  private static final char CLEAR_EVENT = '0';
 
-  private final Map<String, Integer> counts = new HashMap<>();
+  private final Map<String, Integer> attemptsByMessage = new HashMap<>();
   private final FileOutputStream out;
 
   /** Continues an existing file, or creates it. */
@@ -33,25 +33,26 @@ final class AttemptFile implements AttemptStore, AutoCloseable {
     if (Files.exists(file)) {
       Files.readAllLines(file, UTF_8).stream()
           .filter(line -> !line.isEmpty())
-          .forEach(line -> count(line.charAt(0), line.substring(1)));
+          .forEach(line -> applyEvent(line.charAt(0), line.substring(1)));
     }
     out = new FileOutputStream(file.toFile(), true);
   }
 
-  private int count(char what, String name) {
-    int before = counts.getOrDefault(name, 0);
-    int now = what == BEGAN ? before + 1 : what == FORGIVEN ? Math.max(0, before - 1) : 0;
-    counts.put(name, now);
+  private int applyEvent(char event, String name) {
+    int before = attemptsByMessage.getOrDefault(name, 0);
+    int now =
+        event == BEGIN_EVENT ? before + 1 : event == FORGIVE_EVENT ? Math.max(0, before - 1) : 0;
+    attemptsByMessage.put(name, now);
     return now;
   }
 
-  private synchronized List<Integer> write(char what, List<AttemptKey> messages) {
+  private synchronized List<Integer> appendEvents(char event, List<AttemptKey> messages) {
     List<Integer> now = new ArrayList<>();
     StringBuilder lines = new StringBuilder();
     for (AttemptKey key : messages) {
       String name = HexFormat.of().formatHex(key.toString().getBytes(UTF_8));
-      now.add(count(what, name));
-      lines.append('\n').append(what).append(name).append('\n');
+      now.add(applyEvent(event, name));
+      lines.append('\n').append(event).append(name).append('\n');
     }
     try {
       out.write(lines.toString().getBytes(UTF_8));
@@ -64,17 +65,17 @@ final class AttemptFile implements AttemptStore, AutoCloseable {
 
   @Override
   public List<Integer> begin(List<AttemptKey> messages) {
-    return write(BEGAN, messages);
+    return appendEvents(BEGIN_EVENT, messages);
   }
 
   @Override
   public void forgive(List<AttemptKey> messages) {
-    write(FORGIVEN, messages);
+    appendEvents(FORGIVE_EVENT, messages);
   }
 
   @Override
   public void clear(List<AttemptKey> messages) {
-    write(CLEARED, messages);
+    appendEvents(CLEAR_EVENT, messages);
   }
 
   @Override

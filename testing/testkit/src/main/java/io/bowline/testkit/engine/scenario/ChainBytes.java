@@ -26,14 +26,14 @@ final class ChainBytes {
   }
 
   static void write(DataOutputStream out, List<ChainState> chains) throws IOException {
-    list(out, chains, ChainBytes::chain);
+    writeList(out, chains, ChainBytes::writeChain);
   }
 
   static List<ChainState> read(DataInputStream in) throws IOException {
-    return list(in, ChainBytes::chain);
+    return readList(in, ChainBytes::readChain);
   }
 
-  private static <T> void list(DataOutputStream out, List<T> all, Write<T> write)
+  private static <T> void writeList(DataOutputStream out, List<T> all, Write<T> write)
       throws IOException {
     out.writeInt(all.size());
     for (T each : all) {
@@ -41,7 +41,7 @@ final class ChainBytes {
     }
   }
 
-  private static <T> List<T> list(DataInputStream in, Read<T> read) throws IOException {
+  private static <T> List<T> readList(DataInputStream in, Read<T> read) throws IOException {
     List<T> all = new ArrayList<>();
     for (int left = in.readInt(); left > 0; left--) {
       all.add(read.read(in));
@@ -49,48 +49,48 @@ final class ChainBytes {
     return all;
   }
 
-  private static void chain(DataOutputStream out, ChainState chain) throws IOException {
+  private static void writeChain(DataOutputStream out, ChainState chain) throws IOException {
     out.writeUTF(chain.source());
     out.writeLong(chain.epoch());
     out.writeLong(chain.extent().base());
     out.writeLong(chain.extent().watermark());
     out.writeBoolean(chain.extent().firm());
-    list(out, chain.window(), DataOutputStream::writeLong);
-    list(out, chain.holes(), ChainBytes::range);
-    list(out, chain.explained(), ChainBytes::range);
-    list(out, chain.missing(), ChainBytes::absent);
-    list(out, chain.counts().setAside(), ChainBytes::range);
+    writeList(out, chain.window(), DataOutputStream::writeLong);
+    writeList(out, chain.holes(), ChainBytes::writeRange);
+    writeList(out, chain.explained(), ChainBytes::writeRange);
+    writeList(out, chain.missing(), ChainBytes::writeAbsent);
+    writeList(out, chain.counts().setAside(), ChainBytes::writeRange);
     out.writeLong(chain.counts().duplicates());
   }
 
-  private static ChainState chain(DataInputStream in) throws IOException {
+  private static ChainState readChain(DataInputStream in) throws IOException {
     return new ChainState(
         in.readUTF(),
         in.readLong(),
         new Extent(in.readLong(), in.readLong(), in.readBoolean()),
-        list(in, DataInputStream::readLong),
-        list(in, ChainBytes::range),
-        list(in, ChainBytes::range),
-        list(in, ChainBytes::absent),
-        new Counts(list(in, ChainBytes::range), in.readLong()));
+        readList(in, DataInputStream::readLong),
+        readList(in, ChainBytes::readRange),
+        readList(in, ChainBytes::readRange),
+        readList(in, ChainBytes::readAbsent),
+        new Counts(readList(in, ChainBytes::readRange), in.readLong()));
   }
 
-  private static void range(DataOutputStream out, Range range) throws IOException {
+  private static void writeRange(DataOutputStream out, Range range) throws IOException {
     out.writeLong(range.from());
     out.writeLong(range.to());
   }
 
-  private static Range range(DataInputStream in) throws IOException {
+  private static Range readRange(DataInputStream in) throws IOException {
     return new Range(in.readLong(), in.readLong());
   }
 
-  private static void absent(DataOutputStream out, Absent range) throws IOException {
+  private static void writeAbsent(DataOutputStream out, Absent range) throws IOException {
     out.writeLong(range.from());
     out.writeLong(range.to());
     out.writeLong(range.since());
     out.writeBoolean(range.promised());
     out.writeBoolean(range.told());
-    list(
+    writeList(
         out,
         range.keys(),
         (to, key) -> {
@@ -100,13 +100,13 @@ final class ChainBytes {
         });
   }
 
-  private static Absent absent(DataInputStream in) throws IOException {
+  private static Absent readAbsent(DataInputStream in) throws IOException {
     return new Absent(
         in.readLong(),
         in.readLong(),
         in.readLong(),
         in.readBoolean(),
         in.readBoolean(),
-        list(in, from -> new KeyNumbers(from.readUTF(), from.readLong(), from.readLong())));
+        readList(in, from -> new KeyNumbers(from.readUTF(), from.readLong(), from.readLong())));
   }
 }

@@ -21,33 +21,37 @@ import java.util.List;
 
 /** A message that crashes each process which handles it, and the processes that follow. */
 public final class CrashScenario {
-  private static final String BEFORE = "before";
-  private static final String BEHIND = "behind";
+  private static final String EARLIER_TEXT = "before";
+  private static final String LATER_TEXT = "behind";
   private static final Pace PACE = new Pace(1, Duration.ZERO, 1, 1);
 
   private final Environment env;
   private final ServiceSettings settings;
   private final Place place;
-  private final Place dead;
+  private final Place deadLetterPlace;
 
   /** The topic contains the message, with others of its key before and after it. */
   public CrashScenario(Environment env, BrokerFixture fixture, String address) {
     this.env = env;
-    this.place = env.place(1);
-    this.dead = new Place(CrashingProcess.dead(place.topic()), List.of(place.topic() + "-reader"));
-    env.transport().admin().ensure(new TopicSpec(dead.topic(), 1, dead.groups()));
-    Path journal = journal();
-    env.atEnd(() -> remove(journal));
+    this.place = env.createTopic(1);
+    this.deadLetterPlace =
+        new Place(
+            CrashingProcess.deadLetterTopicOf(place.topic()), List.of(place.topic() + "-reader"));
+    env.transport()
+        .admin()
+        .ensure(new TopicSpec(deadLetterPlace.topic(), 1, deadLetterPlace.groups()));
+    Path journal = createJournal();
+    env.addCleanup(() -> deleteFiles(journal));
     this.settings =
         new ServiceSettings(address, fixture.config(), "fatal", journal, List.of(place), PACE, 0);
     List<Message> messages =
-        List.of(BEFORE, CrashingProcess.FATAL, BEHIND).stream()
+        List.of(EARLIER_TEXT, CrashingProcess.FATAL_TEXT, LATER_TEXT).stream()
             .map(text -> Message.to(place.topic()).key("k").text(text))
             .toList();
     env.send("shop", messages);
   }
 
-  private static Path journal() {
+  private static Path createJournal() {
     try {
       return Files.createTempFile("bowline-fatal", ".journal");
     } catch (IOException e) {
@@ -55,9 +59,9 @@ public final class CrashScenario {
     }
   }
 
-  private static void remove(Path journal) {
+  private static void deleteFiles(Path journal) {
     try {
-      Files.deleteIfExists(CrashingProcess.attempts(journal));
+      Files.deleteIfExists(CrashingProcess.attemptsFile(journal));
       Files.deleteIfExists(journal);
     } catch (IOException e) {
       throw new UncheckedIOException("Removing " + journal, e);
@@ -67,9 +71,9 @@ public final class CrashScenario {
   /**
    * Starts processes one after another until one gets past the message; returns how many crashed.
    */
-  public int deaths() {
-    for (int deaths = 0; deaths <= CrashingProcess.LIMIT; deaths++) {
-      if (!ends()) {
+  public int runAndCountCrashes() {
+    for (int deaths = 0; deaths <= CrashingProcess.MAX_ATTEMPTS; deaths++) {
+      if (!runAndDetectCrash()) {
         return deaths;
       }
     }
@@ -77,13 +81,16 @@ public final class CrashScenario {
   }
 
   /** Runs one more process, and returns whether the message crashed it. */
-  private boolean ends() {
+  private boolean runAndDetectCrash() {
     ChildJvm jvm = ChildJvm.start(CrashingProcess.class, settings);
     try {
-      env.await("an end, or what is behind", () -> jvm.endsWithin(10) || did(BEHIND), jvm::said);
-      boolean ended = jvm.endsWithin(0);
+      env.await(
+          "an end, or what is behind",
+          () -> jvm.awaitExit(10) || wasHandled(LATER_TEXT),
+          jvm::diagnostics);
+      boolean ended = jvm.awaitExit(0);
       if (ended) {
-        assertEquals(CrashingProcess.STATUS, jvm.status(), jvm::said);
+        assertEquals(CrashingProcess.CRASH_EXIT_STATUS, jvm.exitStatus(), jvm::diagnostics);
       }
       return ended;
     } finally {
@@ -91,19 +98,21 @@ public final class CrashScenario {
     }
   }
 
-  private boolean did(String text) {
+  private boolean wasHandled(String text) {
     try {
-      return Files.readString(settings.journal()).contains(" " + text + EffectWriter.END);
+      return Files.readString(settings.journal()).contains(" " + text + EffectWriter.LINE_END);
     } catch (IOException e) {
       throw new UncheckedIOException("Reading " + settings.journal(), e);
     }
   }
 
   /** Checks that the message is the only dead letter, and that the others were handled. */
-  public void assertDead() {
-    assertTrue(did(BEFORE) && did(BEHIND), "what is before and behind was handled");
-    Member reader = env.worker(dead);
-    env.awaitTexts(reader, CrashingProcess.FATAL);
+  public void assertDeadLettered() {
+    assertTrue(
+        wasHandled(EARLIER_TEXT) && wasHandled(LATER_TEXT),
+        "what is before and behind was handled");
+    Member reader = env.startAcceptingMember(deadLetterPlace);
+    env.awaitTexts(reader, CrashingProcess.FATAL_TEXT);
     assertEquals(1, reader.texts().size(), () -> "dead letters: " + reader.texts());
   }
 }

@@ -20,22 +20,22 @@ import java.util.Objects;
  */
 public final class CrashingProcess {
   /** The text of the message that crashes the process. */
-  static final String FATAL = "fatal";
+  static final String FATAL_TEXT = "fatal";
 
   /** The exit status with which the process crashes. */
-  static final int STATUS = 3;
+  static final int CRASH_EXIT_STATUS = 3;
 
   /** The most attempts at a message. */
-  public static final int LIMIT = 3;
+  public static final int MAX_ATTEMPTS = 3;
 
   private CrashingProcess() {}
 
-  static String dead(String topic) {
+  static String deadLetterTopicOf(String topic) {
     return topic + "-dead";
   }
 
   /** The file in which the attempts are counted. */
-  static Path attempts(Path journal) {
+  static Path attemptsFile(Path journal) {
     return journal.resolveSibling(journal.getFileName() + ".attempts");
   }
 
@@ -45,28 +45,28 @@ public final class CrashingProcess {
     ServiceSettings settings = ServiceSettings.read(parent.input());
     Place place = settings.places().get(0);
     try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
-        AttemptFile attempts = new AttemptFile(attempts(settings.journal()));
+        AttemptFile attempts = new AttemptFile(attemptsFile(settings.journal()));
         Transport transport = Transports.open(settings.config())) {
       Connected broker = new Connected(transport, settings.config(), opened -> {});
       // Reported before the consumer starts, since its first message may crash it.
-      parent.joined();
+      parent.reportReady();
       ReliableConsumer consumer =
           new ConsumerBuilder(broker, place.topic(), place.group())
-              .retry(Retry.attempts(LIMIT))
-              .deadLetters(dead(place.topic()))
+              .retry(Retry.attempts(MAX_ATTEMPTS))
+              .deadLetters(deadLetterTopicOf(place.topic()))
               .attempts(attempts)
-              .start(message -> handle(message, effects));
+              .start(message -> handleOrCrash(message, effects));
       Objects.requireNonNull(consumer);
-      parent.awaitLeave();
+      parent.awaitStopRequest();
       Runtime.getRuntime().halt(0);
     }
   }
 
-  private static void handle(Received message, EffectWriter effects) {
-    effects.began(message);
-    if (message.text().equals(FATAL)) {
-      Runtime.getRuntime().halt(STATUS);
+  private static void handleOrCrash(Received message, EffectWriter effects) {
+    effects.recordStarted(message);
+    if (message.text().equals(FATAL_TEXT)) {
+      Runtime.getRuntime().halt(CRASH_EXIT_STATUS);
     }
-    effects.did(message);
+    effects.recordFinished(message);
   }
 }

@@ -35,12 +35,12 @@ final class EffectJournal implements AutoCloseable {
   }
 
   /** Reads new lines; returns whether there were any. */
-  boolean read() {
+  boolean readNewLines() {
     boolean any = false;
     try {
       for (int read = file.read(buffer); read > 0; read = file.read(buffer)) {
         any = true;
-        take(read);
+        splitIntoLines(read);
       }
     } catch (IOException e) {
       throw new UncheckedIOException("Reading effects from " + path, e);
@@ -48,10 +48,10 @@ final class EffectJournal implements AutoCloseable {
     return any;
   }
 
-  private void take(int length) {
+  private void splitIntoLines(int length) {
     for (int i = 0; i < length; i++) {
       if (buffer[i] == '\n') {
-        effects.line(line.toString(UTF_8));
+        effects.addLine(line.toString(UTF_8));
         line.reset();
       } else {
         line.write(buffer[i]);

@@ -17,55 +17,62 @@ import java.nio.file.Path;
  * crash of its writer. Thread-safe.
  */
 final class EffectWriter implements AutoCloseable {
-  static final String BEGAN = "began";
-  static final String DID = "did";
-  static final String MISSES = "misses";
+  static final String STARTED_EVENT = "began";
+  static final String FINISHED_EVENT = "did";
+  static final String GAP_EVENT = "misses";
 
   /** Represents a missing key or number. */
-  static final String NONE = "-";
+  static final String NO_VALUE = "-";
 
   /** The end of each line, which shows that a line is complete. */
-  static final String END = " .";
+  static final String LINE_END = " .";
 
   private final FileOutputStream out;
-  private final String name;
+  private final String memberName;
 
   /** Writes for the member with this name; creates the journal if it is missing. */
-  EffectWriter(Path journal, String name) throws IOException {
+  EffectWriter(Path journal, String memberName) throws IOException {
     this.out = new FileOutputStream(journal.toFile(), true);
-    this.name = name;
+    this.memberName = memberName;
   }
 
   /** Records that the handler was called. */
-  void began(Received message) {
-    write(BEGAN, message, "");
+  void recordStarted(Received message) {
+    writeEvent(STARTED_EVENT, message, "");
   }
 
   /** Records that the handler has finished, and is about to return. */
-  void did(Received message) {
-    write(DID, message, message.text());
+  void recordFinished(Received message) {
+    writeEvent(FINISHED_EVENT, message, message.text());
   }
 
   /** Records that numbers were reported as missing. */
-  void misses(Gap gap) {
-    write(String.join(" ", MISSES, name, gap.topic(), NONE, NONE, NONE, gap.toString()));
+  void recordGap(Gap gap) {
+    writeLine(
+        String.join(
+            " ", GAP_EVENT, memberName, gap.topic(), NO_VALUE, NO_VALUE, NO_VALUE, gap.toString()));
   }
 
-  private void write(String what, Received message, String body) {
-    String number = message.stamp().flatMap(Stamp::keyNumber).map(EffectWriter::text).orElse(NONE);
-    String key = message.key().orElse(NONE);
-    write(String.join(" ", what, name, message.topic(), message.id(), key, number, body));
+  private void writeEvent(String what, Received message, String body) {
+    String number =
+        message
+            .stamp()
+            .flatMap(Stamp::keyNumber)
+            .map(EffectWriter::formatKeyNumber)
+            .orElse(NO_VALUE);
+    String key = message.key().orElse(NO_VALUE);
+    writeLine(String.join(" ", what, memberName, message.topic(), message.id(), key, number, body));
   }
 
-  private void write(String line) {
+  private void writeLine(String line) {
     try {
-      out.write(('\n' + line + END + '\n').getBytes(UTF_8));
+      out.write(('\n' + line + LINE_END + '\n').getBytes(UTF_8));
     } catch (IOException e) {
       throw new UncheckedIOException("Writing " + line, e);
     }
   }
 
-  private static String text(Stamp.KeyNumber number) {
+  private static String formatKeyNumber(Stamp.KeyNumber number) {
     return number.sequence()
         + ":"
         + number.voided()
@@ -76,7 +83,7 @@ final class EffectWriter implements AutoCloseable {
   }
 
   /** Parses a key number as it is written in the journal. */
-  static Stamp.KeyNumber number(String text) {
+  static Stamp.KeyNumber parseKeyNumber(String text) {
     String[] parts = text.split(":", 4);
     return new Stamp.KeyNumber(
         Long.parseLong(parts[0]),

@@ -19,15 +19,15 @@ import java.util.Set;
  * here. Not thread-safe.
  */
 final class Effects {
-  private static final int MOST_FINDINGS = 20;
-  private static final int PARTS = 7;
+  private static final int MAX_FINDINGS = 20;
+  private static final int FIELDS_PER_LINE = 7;
 
   private final Map<String, SendLedger> ledgers;
-  private final Map<String, Map<String, String>> inHand = new LinkedHashMap<>();
-  private final Map<String, Set<String>> begun = new HashMap<>();
-  private final Map<String, Integer> done = new HashMap<>();
+  private final Map<String, Map<String, String>> inProgressByMember = new LinkedHashMap<>();
+  private final Map<String, Set<String>> startedIdsByMember = new HashMap<>();
+  private final Map<String, Integer> effectCountsByMember = new HashMap<>();
   private final List<String> findings = new ArrayList<>();
-  private int all;
+  private int totalEffects;
 
   /** Creates an evaluation that passes effects to these ledgers, by topic. */
   Effects(Map<String, SendLedger> ledgers) {
@@ -35,80 +35,82 @@ final class Effects {
   }
 
   /** Adds a line; ignores empty and incomplete ones. */
-  void line(String line) {
-    if (!line.endsWith(EffectWriter.END)) {
+  void addLine(String line) {
+    if (!line.endsWith(EffectWriter.LINE_END)) {
       return;
     }
-    String whole = line.substring(0, line.length() - EffectWriter.END.length());
-    String[] parts = whole.split(" ", PARTS);
-    if (parts.length < PARTS) {
-      finding("a line of an unknown kind: " + line);
-    } else if (parts[0].equals(EffectWriter.MISSES)) {
-      finding(parts[1] + " misses what was not lost: " + parts[6]);
-    } else if (parts[0].equals(EffectWriter.BEGAN)) {
-      began(parts[1], parts[3], parts[2] + " " + parts[4], !parts[4].equals(EffectWriter.NONE));
+    String whole = line.substring(0, line.length() - EffectWriter.LINE_END.length());
+    String[] parts = whole.split(" ", FIELDS_PER_LINE);
+    if (parts.length < FIELDS_PER_LINE) {
+      addFinding("a line of an unknown kind: " + line);
+    } else if (parts[0].equals(EffectWriter.GAP_EVENT)) {
+      addFinding(parts[1] + " misses what was not lost: " + parts[6]);
+    } else if (parts[0].equals(EffectWriter.STARTED_EVENT)) {
+      onHandlerStarted(
+          parts[1], parts[3], parts[2] + " " + parts[4], !parts[4].equals(EffectWriter.NO_VALUE));
     } else {
-      did(parts);
+      onHandlerFinished(parts);
     }
   }
 
-  private void began(String member, String id, String key, boolean keyed) {
-    Map<String, String> hand = inHand.computeIfAbsent(member, fresh -> new LinkedHashMap<>());
+  private void onHandlerStarted(String member, String id, String key, boolean keyed) {
+    Map<String, String> hand =
+        inProgressByMember.computeIfAbsent(member, fresh -> new LinkedHashMap<>());
     if (keyed && hand.containsValue(key)) {
-      finding(member + " began " + id + " while at work on another of " + key + ": " + hand);
+      addFinding(member + " began " + id + " while at work on another of " + key + ": " + hand);
     }
     hand.put(id, key);
-    begun.computeIfAbsent(member, fresh -> new HashSet<>()).add(id);
+    startedIdsByMember.computeIfAbsent(member, fresh -> new HashSet<>()).add(id);
   }
 
-  private void did(String[] parts) {
+  private void onHandlerFinished(String[] parts) {
     String member = parts[1];
     String id = parts[3];
-    inHand.getOrDefault(member, Map.of()).keySet().remove(id);
-    done.merge(member, 1, Integer::sum);
-    all++;
+    inProgressByMember.getOrDefault(member, Map.of()).keySet().remove(id);
+    effectCountsByMember.merge(member, 1, Integer::sum);
+    totalEffects++;
     SendLedger ledger = ledgers.get(parts[2]);
     if (ledger == null) {
-      finding("an effect of a topic without sends: " + id);
+      addFinding("an effect of a topic without sends: " + id);
       return;
     }
-    boolean keyed = !parts[4].equals(EffectWriter.NONE);
-    boolean numbered = !parts[5].equals(EffectWriter.NONE);
+    boolean keyed = !parts[4].equals(EffectWriter.NO_VALUE);
+    boolean numbered = !parts[5].equals(EffectWriter.NO_VALUE);
     ledger.arrived(
         new Arrived(
             id,
             keyed ? parts[4] : null,
             parts[6],
-            numbered ? EffectWriter.number(parts[5]) : null));
+            numbered ? EffectWriter.parseKeyNumber(parts[5]) : null));
   }
 
-  private void finding(String what) {
-    if (findings.size() < MOST_FINDINGS) {
+  private void addFinding(String what) {
+    if (findings.size() < MAX_FINDINGS) {
       findings.add(what);
     }
   }
 
   /** The ids of messages that a member has begun and not finished. */
-  Set<String> inHand(String member) {
-    return Set.copyOf(inHand.getOrDefault(member, Map.of()).keySet());
+  Set<String> idsInProgress(String member) {
+    return Set.copyOf(inProgressByMember.getOrDefault(member, Map.of()).keySet());
   }
 
   /** The ids of all messages that a member has begun. */
-  Set<String> begun(String member) {
-    return Collections.unmodifiableSet(begun.getOrDefault(member, Set.of()));
+  Set<String> startedIds(String member) {
+    return Collections.unmodifiableSet(startedIdsByMember.getOrDefault(member, Set.of()));
   }
 
   /** The number of effects of this member, including repetitions. */
-  int done(String member) {
-    return done.getOrDefault(member, 0);
+  int effectCount(String member) {
+    return effectCountsByMember.getOrDefault(member, 0);
   }
 
   /** The number of effects of all members, including repetitions. */
-  int done() {
-    return all;
+  int effectCount() {
+    return totalEffects;
   }
 
-  /** The findings, the first {@value #MOST_FINDINGS} as sentences. */
+  /** The findings, the first {@value #MAX_FINDINGS} as sentences. */
   List<String> findings() {
     return List.copyOf(findings);
   }
@@ -116,6 +118,10 @@ final class Effects {
   /** The counts of each member, for failure messages. */
   @Override
   public String toString() {
-    return all + " effects, by member " + done + ", in hand " + inHand;
+    return totalEffects
+        + " effects, by member "
+        + effectCountsByMember
+        + ", in hand "
+        + inProgressByMember;
   }
 }

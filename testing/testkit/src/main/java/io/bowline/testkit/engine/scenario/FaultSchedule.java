@@ -17,15 +17,15 @@ import java.util.TreeMap;
  * thread.
  */
 public final class FaultSchedule {
-  private static final int SOME = 30;
+  private static final int EFFECTS_BETWEEN_EVENTS = 30;
 
   private final ReceiveScenario scenario;
   private final Random random;
   private final List<Fault> faults;
-  private final Map<String, Integer> happened = new TreeMap<>();
+  private final Map<String, Integer> countsByEvent = new TreeMap<>();
 
   /** A fault of the broker or the network that ends by itself. */
-  public record Fault(String name, Runnable happening) {}
+  public record Fault(String name, Runnable action) {}
 
   public FaultSchedule(ReceiveScenario scenario, Random random, List<Fault> faults) {
     this.scenario = scenario;
@@ -34,16 +34,16 @@ public final class FaultSchedule {
   }
 
   /** Causes random events for this long. */
-  public void last(Duration time) {
-    scenario.start();
-    scenario.start();
-    scenario.awaitDone(SOME);
+  public void runFor(Duration time) {
+    scenario.startService();
+    scenario.startService();
+    scenario.awaitMoreEffects(EFFECTS_BETWEEN_EVENTS);
     List<Fault> all = new ArrayList<>(faults);
-    all.add(new Fault("a service is killed", this::kill));
+    all.add(new Fault("a service is killed", this::killAndReplace));
     all.add(new Fault("a service is killed and none replaces it for a while", this::killAndWait));
-    all.add(new Fault("a service is replaced", this::replace));
-    all.add(new Fault("a third one comes and goes", this::visit));
-    all.add(new Fault("a service sleeps", this::sleep));
+    all.add(new Fault("a service is replaced", this::replaceGracefully));
+    all.add(new Fault("a third one comes and goes", this::runTemporaryService));
+    all.add(new Fault("a service sleeps", this::pauseUntilTakenOver));
     List<Fault> bag = new ArrayList<>();
     long begun = System.nanoTime();
     while (System.nanoTime() - begun < time.toNanos()) {
@@ -52,75 +52,74 @@ public final class FaultSchedule {
         Collections.shuffle(bag, random);
       }
       Fault next = bag.remove(0);
-      happened.merge(next.name, 1, Integer::sum);
-      next.happening.run();
-      scenario.disturbed();
-      scenario.awaitDone(SOME);
+      countsByEvent.merge(next.name, 1, Integer::sum);
+      next.action.run();
+      scenario.recordDisturbance();
+      scenario.awaitMoreEffects(EFFECTS_BETWEEN_EVENTS);
     }
   }
 
-  private ChildService any() {
+  private ChildService randomService() {
     List<ChildService> services = scenario.services();
     return services.get(random.nextInt(services.size()));
   }
 
-  private void kill() {
-    scenario.kill(inWork());
-    scenario.start();
+  private void killAndReplace() {
+    scenario.kill(awaitBusyService());
+    scenario.startService();
   }
 
   private void killAndWait() {
-    scenario.kill(inWork());
-    scenario.awaitDone(SOME);
-    scenario.start();
+    scenario.kill(awaitBusyService());
+    scenario.awaitMoreEffects(EFFECTS_BETWEEN_EVENTS);
+    scenario.startService();
   }
 
   /** A service that is handling messages, preferably the randomly selected one. */
-  private ChildService inWork() {
-    ChildService drawn = any();
+  private ChildService awaitBusyService() {
+    ChildService drawn = randomService();
     scenario.await(
-        "a service in mid-work",
-        () -> scenario.services().stream().anyMatch(each -> isInWork(each)));
-    return isInWork(drawn)
+        "a service in mid-work", () -> scenario.services().stream().anyMatch(each -> isBusy(each)));
+    return isBusy(drawn)
         ? drawn
-        : scenario.services().stream().filter(this::isInWork).findFirst().orElse(drawn);
+        : scenario.services().stream().filter(this::isBusy).findFirst().orElse(drawn);
   }
 
-  private boolean isInWork(ChildService service) {
-    return !scenario.effects().inHand(service.name()).isEmpty();
+  private boolean isBusy(ChildService service) {
+    return !scenario.effects().idsInProgress(service.name()).isEmpty();
   }
 
-  private void replace() {
-    scenario.leave(any());
-    scenario.start();
+  private void replaceGracefully() {
+    scenario.stopGracefully(randomService());
+    scenario.startService();
   }
 
-  private void visit() {
-    ChildService visitor = scenario.start();
-    scenario.awaitDone(SOME);
-    scenario.leave(visitor);
+  private void runTemporaryService() {
+    ChildService visitor = scenario.startService();
+    scenario.awaitMoreEffects(EFFECTS_BETWEEN_EVENTS);
+    scenario.stopGracefully(visitor);
   }
 
   /** Pauses a busy service until other services have begun the messages that it holds. */
-  private void sleep() {
-    ChildService sleeper = inWork();
+  private void pauseUntilTakenOver() {
+    ChildService sleeper = awaitBusyService();
     Set<String> held = scenario.freezeInMidWork(sleeper, 0);
-    scenario.await("others to do " + held, () -> othersBegan(sleeper, held));
+    scenario.await("others to do " + held, () -> haveOthersStarted(sleeper, held));
     sleeper.jvm().resume();
   }
 
-  private boolean othersBegan(ChildService sleeper, Set<String> held) {
+  private boolean haveOthersStarted(ChildService sleeper, Set<String> held) {
     return held.stream()
         .allMatch(
             id ->
                 scenario.services().stream()
                     .filter(each -> !each.equals(sleeper))
-                    .anyMatch(each -> scenario.effects().begun(each.name()).contains(id)));
+                    .anyMatch(each -> scenario.effects().startedIds(each.name()).contains(id)));
   }
 
   /** The number of events of each kind, for the test's output. */
   @Override
   public String toString() {
-    return happened.toString();
+    return countsByEvent.toString();
   }
 }

@@ -36,11 +36,12 @@ import java.util.stream.Stream;
 
 /**
  * A topic of two lanes that gets more, with numbered messages of many keys. The first message of
- * {@link #SLOW} is not finished until {@link #release}, so its later ones would overtake it.
+ * {@link #SLOW_KEY} is not finished until {@link #releaseSlowMessage}, so its later ones would
+ * overtake it.
  */
 public final class GrowingTopic {
   /** A key that is in lane 0 of 2, in lane 2 of 4 and in lane 6 of 8. */
-  public static final String SLOW =
+  public static final String SLOW_KEY =
       IntStream.iterate(0, i -> i + 1)
           .mapToObj(i -> "slow-" + i)
           .filter(key -> Lanes.of(key, 8) == 6)
@@ -48,35 +49,37 @@ public final class GrowingTopic {
           .orElseThrow();
 
   private static final List<String> KEYS =
-      Stream.concat(Stream.of(SLOW), IntStream.range(0, 40).mapToObj(i -> "key-" + i)).toList();
+      Stream.concat(Stream.of(SLOW_KEY), IntStream.range(0, 40).mapToObj(i -> "key-" + i)).toList();
 
   public final Environment.Place place;
   public final MeterRegistry meters = new SimpleMeterRegistry();
   private final Environment env;
-  private final CountDownLatch released = new CountDownLatch(1);
+  private final CountDownLatch slowMessageGate = new CountDownLatch(1);
   private final AtomicInteger rounds = new AtomicInteger();
-  private final List<Object> alarms = new CopyOnWriteArrayList<>();
+  private final List<Object> gapsAndSilences = new CopyOnWriteArrayList<>();
 
   /** The numbers in the order in which they were first finished, by group and key. */
-  private final Map<List<String>, Set<Integer>> finished = new ConcurrentHashMap<>();
+  private final Map<List<String>, Set<Integer>> finishedByGroupAndKey = new ConcurrentHashMap<>();
 
   public GrowingTopic(Environment env) {
     this.env = env;
-    this.place = env.place(2, 2);
+    this.place = env.createTopic(2, 2);
   }
 
   public String name() {
     return place.topic();
   }
 
-  private Connected connected(Transport transport) {
+  private Connected toConnected(Transport transport) {
     return new Connected(
-            transport, env.connected().config(), opened -> env.atEnd(() -> close(opened)))
+            transport,
+            env.connected().config(),
+            opened -> env.addCleanup(() -> releaseAndClose(opened)))
         .telemetry(Telemetry.NONE.meters(meters));
   }
 
-  private void close(AutoCloseable opened) {
-    release();
+  private void releaseAndClose(AutoCloseable opened) {
+    releaseSlowMessage();
     try {
       opened.close();
     } catch (Exception e) {
@@ -84,8 +87,8 @@ public final class GrowingTopic {
     }
   }
 
-  public ProducerBuilder producer(Transport transport) {
-    return new ProducerBuilder(connected(transport), "shop");
+  public ProducerBuilder producerBuilder(Transport transport) {
+    return new ProducerBuilder(toConnected(transport), "shop");
   }
 
   /** The next message of each key. */
@@ -96,17 +99,17 @@ public final class GrowingTopic {
         .toList();
   }
 
-  /** Sends the next message of each key, and returns the lane of {@link #SLOW}. */
-  public int send(ReliableProducer producer) {
+  /** Sends the next message of each key, and returns the lane of {@link #SLOW_KEY}. */
+  public int sendRound(ReliableProducer producer) {
     List<CompletableFuture<Receipt>> sent = nextRound().stream().map(producer::send).toList();
-    sent.forEach(env::confirmed);
+    sent.forEach(env::awaitReceipt);
     return sent.get(0).join().lane();
   }
 
-  /** Sends a round by a producer of its own; returns the lane of {@link #SLOW}. */
-  public int sendOnce() {
-    try (ReliableProducer producer = producer(env.transport()).open()) {
-      return send(producer);
+  /** Sends a round by a producer of its own; returns the lane of {@link #SLOW_KEY}. */
+  public int sendRoundByNewProducer() {
+    try (ReliableProducer producer = producerBuilder(env.transport()).open()) {
+      return sendRound(producer);
     }
   }
 
@@ -114,106 +117,113 @@ public final class GrowingTopic {
   public void sendUntilMoved(ReliableProducer producer, int lanes) {
     env.await(
         "the producer to use " + lanes + " lanes",
-        () -> send(producer) == Lanes.of(SLOW, lanes),
+        () -> sendRound(producer) == Lanes.of(SLOW_KEY, lanes),
         () -> "fewer");
   }
 
   /** A member that reports gaps and silence here. */
-  public ConsumerBuilder consumer(String group) {
+  public ConsumerBuilder consumerBuilder(String group) {
     GapListener listener =
         new GapListener() {
           @Override
           public void onGap(Gap gap) {
-            alarms.add(gap);
+            gapsAndSilences.add(gap);
           }
 
           @Override
           public void onSilence(Silence silence) {
-            alarms.add(silence);
+            gapsAndSilences.add(silence);
           }
         };
-    return new ConsumerBuilder(connected(env.transport()), name(), group).onGap(listener);
+    return new ConsumerBuilder(toConnected(env.transport()), name(), group).onGap(listener);
   }
 
   /** Starts a member of the first group. */
-  public ReliableConsumer start() {
-    return consumer(place.group()).start(handler(place.group()));
+  public ReliableConsumer startMember() {
+    return consumerBuilder(place.group()).start(handler(place.group()));
   }
 
   public Handler handler(String group) {
     return message -> {
       if (isSlow(message)) {
-        released.await();
+        slowMessageGate.await();
       }
-      finish(group, message);
+      recordFinished(group, message);
     };
   }
 
-  /** Whether this is the first message of {@link #SLOW}, before the release. */
+  /** Whether this is the first message of {@link #SLOW_KEY}, before the release. */
   public boolean isSlow(Received message) {
-    return message.id().equals(SLOW + "/1") && released.getCount() > 0;
+    return message.id().equals(SLOW_KEY + "/1") && slowMessageGate.getCount() > 0;
   }
 
-  public void finish(String group, Received message) {
-    message.key().ifPresent(key -> numbers(group, key).add(Integer.parseInt(message.text())));
+  public void recordFinished(String group, Received message) {
+    message
+        .key()
+        .ifPresent(key -> finishedNumbersOf(group, key).add(Integer.parseInt(message.text())));
   }
 
-  private Set<Integer> numbers(String group, String key) {
-    return finished.computeIfAbsent(
+  private Set<Integer> finishedNumbersOf(String group, String key) {
+    return finishedByGroupAndKey.computeIfAbsent(
         List.of(group, key), first -> Collections.synchronizedSet(new LinkedHashSet<>()));
   }
 
   /** The numbers of a key that the first group has finished. */
-  public List<Integer> finished(String key) {
-    return List.copyOf(numbers(place.group(), key));
+  public List<Integer> finishedNumbers(String key) {
+    return List.copyOf(finishedNumbersOf(place.group(), key));
   }
 
-  public void release() {
-    released.countDown();
+  public void releaseSlowMessage() {
+    slowMessageGate.countDown();
   }
 
   /** The sum of the gauges or counters of this name. */
-  public double metric(String name) {
+  public double metricSum(String name) {
     return meters.find(name).meters().stream()
         .mapToDouble(meter -> meter.measure().iterator().next().getValue())
         .sum();
   }
 
   /**
-   * Waits until the keys that were never in the lane of {@link #SLOW} are finished, and this many
-   * lanes wait. Fails if the slow message was overtaken.
+   * Waits until the keys that were never in the lane of {@link #SLOW_KEY} are finished, and this
+   * many lanes wait. Fails if the slow message was overtaken.
    */
   public void awaitWaitingLanes(int lanes) {
     List<String> others = KEYS.stream().filter(key -> Lanes.of(key, 2) == 1).toList();
     env.await(
         lanes + " lanes to wait, and the others to be finished",
         () ->
-            !finished(SLOW).isEmpty()
+            !finishedNumbers(SLOW_KEY).isEmpty()
                 || (isFinished(place.group(), others)
-                    && metric("bowline.consumer.lanes.waiting") == lanes),
-        () -> metric("bowline.consumer.lanes.waiting") + " waiting lanes, and " + finished);
-    assertEquals(List.of(), finished(SLOW), "messages that overtook the first one of their key");
+                    && metricSum("bowline.consumer.lanes.waiting") == lanes),
+        () ->
+            metricSum("bowline.consumer.lanes.waiting")
+                + " waiting lanes, and "
+                + finishedByGroupAndKey);
+    assertEquals(
+        List.of(), finishedNumbers(SLOW_KEY), "messages that overtook the first one of their key");
   }
 
   private boolean isFinished(String group, List<String> keys) {
-    return keys.stream().allMatch(key -> numbers(group, key).size() == rounds.get());
+    return keys.stream().allMatch(key -> finishedNumbersOf(group, key).size() == rounds.get());
   }
 
   /** Waits until a group has finished every message. */
   public void awaitAll(String group) {
-    env.await("every message to be finished", () -> isFinished(group, KEYS), () -> finished);
+    env.await(
+        "every message to be finished", () -> isFinished(group, KEYS), () -> finishedByGroupAndKey);
   }
 
   /** Releases the slow message, and checks that a group finishes all in order, without an alarm. */
   public void assertInOrder(String group) {
-    release();
+    releaseSlowMessage();
     awaitAll(group);
     List<Integer> all = IntStream.rangeClosed(1, rounds.get()).boxed().toList();
-    KEYS.forEach(key -> assertEquals(all, List.copyOf(numbers(group, key)), key));
-    assertEquals(List.of(), alarms(), "gaps and silences");
+    KEYS.forEach(key -> assertEquals(all, List.copyOf(finishedNumbersOf(group, key)), key));
+    assertEquals(List.of(), gapsAndSilences(), "gaps and silences");
   }
 
-  public List<Object> alarms() {
-    return List.copyOf(alarms);
+  public List<Object> gapsAndSilences() {
+    return List.copyOf(gapsAndSilences);
   }
 }

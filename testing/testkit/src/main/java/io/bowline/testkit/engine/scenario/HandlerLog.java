@@ -20,30 +20,30 @@ public final class HandlerLog {
   private record Call(int number, int lane, String position) {}
 
   private final List<Call> calls = new ArrayList<>();
-  private final BitSet handled = new BitSet();
-  private final Map<String, Integer> highestOfKeys = new HashMap<>();
-  private final List<Integer> repeated = new ArrayList<>();
+  private final BitSet handledNumbers = new BitSet();
+  private final Map<String, Integer> highestNumberByKey = new HashMap<>();
+  private final List<Integer> repeatedNumbers = new ArrayList<>();
   private final List<Integer> outOfOrder = new ArrayList<>();
 
   synchronized void add(Received message) {
     int number = Integer.parseInt(message.text());
     calls.add(new Call(number, message.origin().lane(), message.origin().position()));
-    if (handled.get(number)) {
-      repeated.add(number);
-    } else if (highestOfKeys.merge(message.key().orElseThrow(), number, Math::max) > number) {
+    if (handledNumbers.get(number)) {
+      repeatedNumbers.add(number);
+    } else if (highestNumberByKey.merge(message.key().orElseThrow(), number, Math::max) > number) {
       outOfOrder.add(number);
     }
-    handled.set(number);
+    handledNumbers.set(number);
   }
 
   /** How many different messages were handled. */
-  synchronized int handled() {
-    return calls.size() - repeated.size();
+  synchronized int handledCount() {
+    return calls.size() - repeatedNumbers.size();
   }
 
   /** How many of the first messages were not handled. */
-  synchronized int missingOf(int sent) {
-    return sent - handled.get(0, sent).cardinality();
+  synchronized int countUnhandled(int sent) {
+    return sent - handledNumbers.get(0, sent).cardinality();
   }
 
   /** The messages that were first handled after a later one of their key. */
@@ -52,8 +52,8 @@ public final class HandlerLog {
   }
 
   /** The messages that were handled again, once for each repeat. */
-  public synchronized List<Integer> repeated() {
-    return List.copyOf(repeated);
+  public synchronized List<Integer> repeatedNumbers() {
+    return List.copyOf(repeatedNumbers);
   }
 
   /**
@@ -81,6 +81,6 @@ public final class HandlerLog {
   @Override
   public synchronized String toString() {
     return "%d messages handled, %d repeated, %d out of order"
-        .formatted(handled(), repeated.size(), outOfOrder.size());
+        .formatted(handledCount(), repeatedNumbers.size(), outOfOrder.size());
   }
 }

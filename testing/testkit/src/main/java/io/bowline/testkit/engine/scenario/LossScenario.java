@@ -40,15 +40,15 @@ public final class LossScenario {
   private final BrokerFixture fixture;
   private final Place place;
   private final Connected broker;
-  private final UnaryOperator<ConsumerBuilder> with;
+  private final UnaryOperator<ConsumerBuilder> customizer;
   private final ReliableProducer producer;
   private final List<String> keys = new ArrayList<>();
-  private final Set<String> kept = new TreeSet<>();
-  private final Set<String> lost = new TreeSet<>();
-  private final Set<String> handled = ConcurrentHashMap.newKeySet();
+  private final Set<String> keptNames = new TreeSet<>();
+  private final Set<String> lostNames = new TreeSet<>();
+  private final Set<String> handledNames = ConcurrentHashMap.newKeySet();
   private final List<Gap> gaps = new CopyOnWriteArrayList<>();
-  private final Duration lateness;
-  private int perLane;
+  private final Duration maxLateness;
+  private int sentPerLane;
 
   /** The settings of producer and consumer. */
   public record With(
@@ -57,30 +57,30 @@ public final class LossScenario {
   public LossScenario(Environment env, BrokerFixture fixture, int lanes, With with) {
     this.env = env;
     this.fixture = fixture;
-    this.with = with.consumer;
-    this.place = env.place(lanes);
+    this.customizer = with.consumer;
+    this.place = env.createTopic(lanes);
     this.broker = env.connected();
     this.producer = with.producer.apply(new ProducerBuilder(broker, "shop")).open();
     for (int lane = 0; lane < lanes; lane++) {
-      keys.add(Samples.key("key", lane, lanes));
+      keys.add(Samples.keyInLane("key", lane, lanes));
     }
-    env.atEnd(producer::close);
+    env.addCleanup(producer::close);
     try (Subscription asked = env.subscribe(place)) {
-      lateness = Capabilities.lossFacts(asked).maxLateness();
+      maxLateness = Capabilities.lossFacts(asked).maxLateness();
     }
   }
 
   /** Sends this many messages to each lane, with the names {@code lane:number}. */
   public void send(int more) {
-    kept.addAll(sent(more));
+    keptNames.addAll(sendToEachLane(more));
   }
 
-  private List<String> sent(int more) {
+  private List<String> sendToEachLane(int more) {
     List<String> names = new ArrayList<>();
     for (int i = 0; i < more; i++) {
-      perLane++;
+      sentPerLane++;
       for (int lane = 0; lane < keys.size(); lane++) {
-        String name = lane + ":" + perLane;
+        String name = lane + ":" + sentPerLane;
         producer.send(Message.to(place.topic()).key(keys.get(lane)).text(name)).join();
         names.add(name);
       }
@@ -113,16 +113,17 @@ public final class LossScenario {
   }
 
   /** Starts one more member of the group. */
-  public ReliableConsumer start() {
-    return with.apply(new ConsumerBuilder(broker, place.topic(), place.group()))
+  public ReliableConsumer startMember() {
+    return customizer
+        .apply(new ConsumerBuilder(broker, place.topic(), place.group()))
         .onGap(gaps::add)
-        .start(message -> handled.add(message.text()));
+        .start(message -> handledNames.add(message.text()));
   }
 
   /** Runs a member until it has processed this many messages of each lane. */
   @SuppressWarnings("try") // a consumer runs while the block does
-  public void consume(int more) {
-    try (ReliableConsumer consumer = start()) {
+  public void sendAndConsume(int more) {
+    try (ReliableConsumer consumer = startMember()) {
       send(more);
       awaitHandled();
     }
@@ -133,44 +134,47 @@ public final class LossScenario {
    * ones.
    */
   @SuppressWarnings("try") // a consumer runs while the block does
-  public void consumeUntilNamed(int more) {
-    try (ReliableConsumer consumer = start()) {
+  public void consumeUntilLossesReported(int more) {
+    try (ReliableConsumer consumer = startMember()) {
       send(more);
       awaitHandled();
-      env.await("what was lost to be named", () -> named().containsAll(lost), this::toString);
+      env.await(
+          "what was lost to be named",
+          () -> reportedNames().containsAll(lostNames),
+          this::toString);
     }
   }
 
   /** Sends this many messages to each lane and deletes them, while there is no member. */
-  public void lose(int more) {
-    List<String> names = sent(more);
+  public void sendAndLose(int more) {
+    List<String> names = sendToEachLane(more);
     boolean can = fixture.lose(place.topic(), place.group());
     Assumptions.assumeTrue(can, "nothing can be lost on this broker");
-    lost.addAll(names);
+    lostNames.addAll(names);
   }
 
   /** Waits until all remaining messages are handled. */
   public void awaitHandled() {
-    env.await("all to be handled", () -> handled.containsAll(kept), this::toString);
+    env.await("all to be handled", () -> handledNames.containsAll(keptNames), this::toString);
   }
 
   /**
    * The gaps that were found by their numbers. Others are left out, since a broker may reveal the
    * same loss before a later message shows its numbers.
    */
-  private List<Gap> numbered() {
+  private List<Gap> numberedGaps() {
     return gaps.stream().filter(gap -> gap.cause() == Gap.Cause.UNKNOWN).toList();
   }
 
   /** Gives the members time to report gaps, and checks that they report none. */
-  public void awaitNothingNamed() {
-    boolean named = env.holdsWithin(lateness.plusSeconds(1), () -> !gaps.isEmpty());
+  public void assertNoGapReported() {
+    boolean named = env.holdsWithin(maxLateness.plusSeconds(1), () -> !gaps.isEmpty());
     assertFalse(named, this::toString);
   }
 
-  private Set<String> named() {
+  private Set<String> reportedNames() {
     Set<String> named = new TreeSet<>();
-    for (Gap gap : numbered()) {
+    for (Gap gap : numberedGaps()) {
       LongStream.rangeClosed(gap.from(), gap.to())
           .forEach(number -> named.add(gap.lane() + ":" + number));
     }
@@ -178,14 +182,15 @@ public final class LossScenario {
   }
 
   /** Checks that exactly the lost numbers were reported, each once. */
-  public void finish() {
-    assertEquals(lost, named(), this::toString);
-    int numbers = numbered().stream().mapToInt(gap -> (int) (gap.to() - gap.from() + 1)).sum();
-    assertEquals(lost.size(), numbers, () -> "some were named twice: " + gaps);
-    assertEquals(Set.of(), both(handled, lost), "were handled, and should be lost");
+  public void assertExactlyLossesReported() {
+    assertEquals(lostNames, reportedNames(), this::toString);
+    int numbers = numberedGaps().stream().mapToInt(gap -> (int) (gap.to() - gap.from() + 1)).sum();
+    assertEquals(lostNames.size(), numbers, () -> "some were named twice: " + gaps);
+    assertEquals(
+        Set.of(), firstIfOverlapping(handledNames, lostNames), "were handled, and should be lost");
   }
 
-  private static Set<String> both(Set<String> one, Set<String> other) {
+  private static Set<String> firstIfOverlapping(Set<String> one, Set<String> other) {
     Set<String> common = new TreeSet<>(one);
     common.retainAll(other);
     return common;
@@ -194,8 +199,8 @@ public final class LossScenario {
   /** Lists the lost, reported and unhandled messages, for failure messages. */
   @Override
   public String toString() {
-    Set<String> left = new TreeSet<>(kept);
-    left.removeAll(handled);
-    return "lost " + lost + ", named " + gaps + ", not handled " + left;
+    Set<String> left = new TreeSet<>(keptNames);
+    left.removeAll(handledNames);
+    return "lost " + lostNames + ", named " + gaps + ", not handled " + left;
   }
 }

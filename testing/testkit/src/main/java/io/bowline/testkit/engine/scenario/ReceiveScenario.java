@@ -30,23 +30,23 @@ import java.util.function.BooleanSupplier;
 
 /**
  * The work of one group under a steady load: services in separate processes that start and end, and
- * the journal of their effects. {@link #finish} compares confirmed messages with effects. Used by
- * one thread.
+ * the journal of their effects. {@link #finishAndVerify} compares confirmed messages with effects.
+ * Used by one thread.
  */
 public final class ReceiveScenario {
   /**
    * The approximate number of messages of a topic a second. One service can process more, and two
    * much more.
    */
-  private static final int PER_SECOND = 200;
+  private static final int MESSAGES_PER_SECOND = 200;
 
   /** The most unprocessed messages, so that a slow machine is not overloaded. */
-  private static final int AHEAD = 1_000;
+  private static final int MAX_UNPROCESSED = 1_000;
 
   private static final int KEYS = 200;
 
   /** The confirm timeout of a send. */
-  private static final Duration CONFIRM = Duration.ofSeconds(5);
+  private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(5);
 
   private static final Pace PACE = new Pace(2, Duration.ofMillis(4), 50, 50);
 
@@ -54,15 +54,15 @@ public final class ReceiveScenario {
   private final BrokerFixture fixture;
   private final String address;
   private final List<Place> places = new ArrayList<>();
-  private final List<SendScenario> sending = new ArrayList<>();
+  private final List<SendScenario> sendScenarios = new ArrayList<>();
   private final Effects effects;
   private final EffectJournal journal;
   private final Map<String, ChildService> services = new LinkedHashMap<>();
-  private final Transport producing;
+  private final Transport producerTransport;
   private final TransportConfig config;
-  private int gaps;
-  private int started;
-  private int disturbances;
+  private int gapStorePort;
+  private int startedServiceCount;
+  private int disturbanceCount;
 
   /** Creates this many topics with this many lanes; the seed selects keys. */
   public record Topics(int count, int lanes, long seed) {}
@@ -72,60 +72,60 @@ public final class ReceiveScenario {
     this.env = env;
     this.fixture = fixture;
     this.address = address;
-    this.config = fixture.config().confirmTimeout(CONFIRM);
-    this.producing = env.connect(config);
+    this.config = fixture.config().confirmTimeout(CONFIRM_TIMEOUT);
+    this.producerTransport = env.connect(config);
     Map<String, SendLedger> ledgers = new LinkedHashMap<>();
     for (int i = 0; i < topics.count; i++) {
-      Place place = place(topics.lanes);
-      SendScenario scenario = new SendScenario(env, place, producer(i), keys(topics));
+      Place place = createTopic(topics.lanes);
+      SendScenario scenario = new SendScenario(env, place, openProducer(i), keySettings(topics));
       places.add(place);
-      sending.add(scenario);
+      sendScenarios.add(scenario);
       ledgers.put(place.topic(), scenario.ledger());
     }
     this.effects = new Effects(ledgers);
     this.journal = new EffectJournal(effects);
-    env.atEnd(this::end);
-    for (SendScenario scenario : sending) {
-      scenario.allow(AHEAD);
-      scenario.begin(Integer.MAX_VALUE, PER_SECOND);
+    env.addCleanup(this::stopLoadAndServices);
+    for (SendScenario scenario : sendScenarios) {
+      scenario.allowSendsUpTo(MAX_UNPROCESSED);
+      scenario.startSending(Integer.MAX_VALUE, MESSAGES_PER_SECOND);
     }
   }
 
   /** Creates a topic; one group reads all topics of a service. */
-  private Place place(int lanes) {
+  private Place createTopic(int lanes) {
     if (places.isEmpty()) {
-      return env.place(lanes);
+      return env.createTopic(lanes);
     }
-    Place next = new Place(Environment.name(), List.of(places.get(0).group()));
-    producing.admin().ensure(new TopicSpec(next.topic(), lanes, next.groups()));
-    producing.lanes(next.topic()); // as a producer asks before its first send
+    Place next = new Place(Environment.uniqueName(), List.of(places.get(0).group()));
+    producerTransport.admin().ensure(new TopicSpec(next.topic(), lanes, next.groups()));
+    producerTransport.lanes(next.topic()); // as a producer asks before its first send
     return next;
   }
 
-  private static Keys keys(Topics topics) {
+  private static Keys keySettings(Topics topics) {
     return new Keys(KEYS, topics.seed, Order.STRICT);
   }
 
-  private ReliableProducer producer(int number) {
+  private ReliableProducer openProducer(int number) {
     return new ProducerBuilder(
-            new Connected(producing, config, opened -> {}), "receive-faults-" + number)
-        .deadline(env.patience().multipliedBy(2))
-        .maxBlock(env.patience())
+            new Connected(producerTransport, config, opened -> {}), "receive-faults-" + number)
+        .deadline(env.awaitTimeout().multipliedBy(2))
+        .maxBlock(env.awaitTimeout())
         .watermarks(Duration.ofMillis(500))
         .open();
   }
 
-  private void end() {
-    sending.forEach(SendScenario::stop);
+  private void stopLoadAndServices() {
+    sendScenarios.forEach(SendScenario::stop);
     services.values().forEach(service -> service.jvm().kill());
     journal.close();
   }
 
   /** Makes the services that start from now on keep their progress in a gap store. */
-  public void keepGaps() {
+  public void useGapStore() {
     SharedGapStore store = new SharedGapStore();
-    gaps = store.port();
-    env.atEnd(store::close);
+    gapStorePort = store.port();
+    env.addCleanup(store::close);
   }
 
   Effects effects() {
@@ -138,19 +138,25 @@ public final class ReceiveScenario {
   }
 
   /** Starts another service, and returns when it is a member. */
-  public ChildService start() {
-    started++;
-    disturbances++;
+  public ChildService startService() {
+    startedServiceCount++;
+    disturbanceCount++;
     ChildService service =
         ChildService.start(
             new ServiceSettings(
-                address, fixture.config(), "m" + started, journal.path(), places, PACE, gaps));
+                address,
+                fixture.config(),
+                "m" + startedServiceCount,
+                journal.path(),
+                places,
+                PACE,
+                gapStorePort));
     services.put(service.name(), service);
     return service;
   }
 
   public void kill(ChildService service) {
-    disturbances++;
+    disturbanceCount++;
     services.remove(service.name());
     service.jvm().kill();
   }
@@ -160,12 +166,12 @@ public final class ReceiveScenario {
    * those messages.
    */
   public Set<String> freezeInMidWork(ChildService service, int more) {
-    disturbances++;
+    disturbanceCount++;
     while (true) {
       awaitInMidWork(service, more);
       service.jvm().pause();
-      read();
-      Set<String> held = effects.inHand(service.name());
+      readNewEffects();
+      Set<String> held = effects.idsInProgress(service.name());
       if (!held.isEmpty()) {
         return held;
       }
@@ -174,22 +180,22 @@ public final class ReceiveScenario {
   }
 
   /** Closes a service in order. */
-  public void leave(ChildService service) {
-    disturbances++;
+  public void stopGracefully(ChildService service) {
+    disturbanceCount++;
     services.remove(service.name());
-    service.jvm().leave(env.patience());
+    service.jvm().stopGracefully(env.awaitTimeout());
   }
 
   /** Records another event after which messages may be redelivered. */
-  public void disturbed() {
-    disturbances++;
+  public void recordDisturbance() {
+    disturbanceCount++;
   }
 
   /** Reads new effects and lets the load continue accordingly; returns whether there were any. */
-  private boolean read() {
-    boolean any = journal.read();
-    int allowed = effects.done() / sending.size() + AHEAD;
-    sending.forEach(scenario -> scenario.allow(allowed));
+  private boolean readNewEffects() {
+    boolean any = journal.readNewLines();
+    int allowed = effects.effectCount() / sendScenarios.size() + MAX_UNPROCESSED;
+    sendScenarios.forEach(scenario -> scenario.allowSendsUpTo(allowed));
     return any;
   }
 
@@ -198,7 +204,7 @@ public final class ReceiveScenario {
     env.await(
         what,
         () -> {
-          read();
+          readNewEffects();
           return holds.getAsBoolean();
         },
         this::toString);
@@ -206,46 +212,47 @@ public final class ReceiveScenario {
 
   /** Waits until a service has this many more effects and is handling messages. */
   public void awaitInMidWork(ChildService service, int more) {
-    int before = effects.done(service.name());
+    int before = effects.effectCount(service.name());
     await(
         service.name() + " to be in mid-work",
         () ->
-            effects.done(service.name()) >= before + more
-                && !effects.inHand(service.name()).isEmpty());
+            effects.effectCount(service.name()) >= before + more
+                && !effects.idsInProgress(service.name()).isEmpty());
   }
 
   /** Waits until a service has this many more effects. */
-  public void awaitDone(ChildService service, int more) {
-    int before = effects.done(service.name());
+  public void awaitMoreEffects(ChildService service, int more) {
+    int before = effects.effectCount(service.name());
     await(
         more + " more effects of " + service.name(),
-        () -> effects.done(service.name()) >= before + more);
+        () -> effects.effectCount(service.name()) >= before + more);
   }
 
   /** Waits until this service has begun all of these messages too. */
-  public void awaitBegun(ChildService service, Set<String> ids) {
+  public void awaitStarted(ChildService service, Set<String> ids) {
     await(
-        service.name() + " to begin " + ids, () -> effects.begun(service.name()).containsAll(ids));
+        service.name() + " to begin " + ids,
+        () -> effects.startedIds(service.name()).containsAll(ids));
   }
 
   /** Waits until all members together have this many more effects. */
-  public void awaitDone(int more) {
-    int before = effects.done();
-    await(more + " more effects", () -> effects.done() >= before + more);
+  public void awaitMoreEffects(int more) {
+    int before = effects.effectCount();
+    await(more + " more effects", () -> effects.effectCount() >= before + more);
   }
 
   /**
    * Ends the load, waits until all confirmed messages are processed, closes every service in order,
    * and checks that nothing is left for the group and that there are no contradictions.
    */
-  public void finish() {
-    sending.forEach(SendScenario::stop);
-    Duration longest = env.patience().multipliedBy(3);
-    sending.forEach(scenario -> scenario.awaitEnded(longest));
+  public void finishAndVerify() {
+    sendScenarios.forEach(SendScenario::stop);
+    Duration longest = env.awaitTimeout().multipliedBy(3);
+    sendScenarios.forEach(scenario -> scenario.awaitAllCompleted(longest));
     awaitAllDone();
-    services().forEach(this::leave);
-    read();
-    sending.forEach(scenario -> scenario.closeAndCheck(() -> {}, env.patience()));
+    services().forEach(this::stopGracefully);
+    readNewEffects();
+    sendScenarios.forEach(scenario -> scenario.closeAndCheck(() -> {}, env.awaitTimeout()));
     assertEquals(List.of(), effects.findings(), this::toString);
     places.forEach(this::assertNothingIsLeft);
     System.out.printf("[bowline] %s%n", this);
@@ -253,32 +260,35 @@ public final class ReceiveScenario {
 
   /** Waits until all confirmed messages are processed, for as long as there are new effects. */
   private void awaitAllDone() {
-    while (!allDone()) {
-      int before = effects.done();
+    while (!areAllProcessed()) {
+      int before = effects.effectCount();
       boolean continues =
-          env.holdsWithin(env.patience(), () -> (read() && effects.done() > before) || allDone());
+          env.holdsWithin(
+              env.awaitTimeout(),
+              () -> (readNewEffects() && effects.effectCount() > before) || areAllProcessed());
       assertTrue(
-          continues, () -> "nothing more was done, but missing is " + missing() + "; " + this);
+          continues,
+          () -> "nothing more was done, but missing is " + unprocessedIds() + "; " + this);
     }
   }
 
-  private boolean allDone() {
-    return sending.stream().allMatch(scenario -> scenario.ledger().missing().isEmpty());
+  private boolean areAllProcessed() {
+    return sendScenarios.stream().allMatch(scenario -> scenario.ledger().missing().isEmpty());
   }
 
-  private Set<String> missing() {
+  private Set<String> unprocessedIds() {
     Set<String> missing = new TreeSet<>();
-    sending.forEach(scenario -> missing.addAll(scenario.ledger().missing()));
+    sendScenarios.forEach(scenario -> missing.addAll(scenario.ledger().missing()));
     return missing;
   }
 
   /** Checks that a new member only receives new messages. */
   private void assertNothingIsLeft(Place place) {
     Set<String> last = new TreeSet<>();
-    for (int lane = 0; lane < producing.lanes(place.topic()); lane++) {
-      last.add(env.sendUntilConfirmed(producing, place, lane, "the last of lane " + lane));
+    for (int lane = 0; lane < producerTransport.lanes(place.topic()); lane++) {
+      last.add(env.sendUntilConfirmed(producerTransport, place, lane, "the last of lane " + lane));
     }
-    Member next = env.worker(place);
+    Member next = env.startAcceptingMember(place);
     env.awaitTexts(next, last.toArray(String[]::new));
     Set<String> left = new TreeSet<>(next.texts());
     left.removeAll(last);
@@ -288,8 +298,8 @@ public final class ReceiveScenario {
   }
 
   /** The number of repeated effects. */
-  int repetitions() {
-    return sending.stream().mapToInt(scenario -> scenario.ledger().duplicates()).sum();
+  int repetitionCount() {
+    return sendScenarios.stream().mapToInt(scenario -> scenario.ledger().duplicates()).sum();
   }
 
   /**
@@ -297,16 +307,18 @@ public final class ReceiveScenario {
    * plus the messages in memory earlier.
    */
   public void assertRepetitionsBounded(int lanes) {
-    int most = disturbances * lanes * (PACE.maxSpan() + PACE.maxInMemory());
-    assertTrue(repetitions() <= most, () -> "more repetitions than " + most + ": " + this);
+    int most = disturbanceCount * lanes * (PACE.maxSpan() + PACE.maxInMemory());
+    assertTrue(repetitionCount() <= most, () -> "more repetitions than " + most + ": " + this);
   }
 
   /** The counts of messages, disturbances and repetitions, for the test's output. */
   @Override
   public String toString() {
     int confirmed =
-        sending.stream().mapToInt(scenario -> scenario.ledger().count(Outcome.CONFIRMED)).sum();
+        sendScenarios.stream()
+            .mapToInt(scenario -> scenario.ledger().count(Outcome.CONFIRMED))
+            .sum();
     return "%d confirmed, %d times a member came or went or something broke, %d repetitions, %s"
-        .formatted(confirmed, disturbances, repetitions(), effects);
+        .formatted(confirmed, disturbanceCount, repetitionCount(), effects);
   }
 }

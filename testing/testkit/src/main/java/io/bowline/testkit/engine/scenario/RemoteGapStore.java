@@ -34,7 +34,7 @@ final class RemoteGapStore implements GapStore, AutoCloseable {
   @Override
   public synchronized Claim claim(GroupLane lane) {
     try {
-      ask(SharedGapStore.CLAIM, lane);
+      writeRequestHeader(SharedGapStore.CLAIM_REQUEST, lane);
       out.flush();
       return new Claim(lane, in.readLong(), ChainBytes.read(in));
     } catch (IOException e) {
@@ -45,7 +45,7 @@ final class RemoteGapStore implements GapStore, AutoCloseable {
   @Override
   public synchronized boolean save(Claim claim, List<ChainState> changed) {
     try {
-      ask(SharedGapStore.SAVE, claim.lane());
+      writeRequestHeader(SharedGapStore.SAVE_REQUEST, claim.lane());
       out.writeLong(claim.number());
       ChainBytes.write(out, changed);
       out.flush();
@@ -55,8 +55,8 @@ final class RemoteGapStore implements GapStore, AutoCloseable {
     }
   }
 
-  private void ask(int what, GroupLane lane) throws IOException {
-    out.writeInt(what);
+  private void writeRequestHeader(int operation, GroupLane lane) throws IOException {
+    out.writeInt(operation);
     out.writeUTF(lane.topic());
     out.writeUTF(lane.group());
     out.writeInt(lane.lane());

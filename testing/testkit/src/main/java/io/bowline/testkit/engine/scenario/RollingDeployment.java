@@ -32,12 +32,12 @@ public final class RollingDeployment {
 
   private static final int LANES = 12;
   private static final int KEYS = 240;
-  private static final int BACKLOG = 600;
-  private static final int BATCH = 50;
+  private static final int TARGET_BACKLOG = 600;
+  private static final int BATCH_SIZE = 50;
   private static final int CONCURRENCY = 8;
 
   /** The least time of a handler. Some take longer, so that messages of a lane pass each other. */
-  private static final Duration WORK = Duration.ofMillis(20);
+  private static final Duration MIN_HANDLER_TIME = Duration.ofMillis(20);
 
   private final Environment env;
   private final TransportConfig config;
@@ -45,8 +45,8 @@ public final class RollingDeployment {
   private final Place place;
   private final HandlerLog log = new HandlerLog();
   private final Deque<Instance> members = new ArrayDeque<>();
-  private final CompletableFuture<Void> traffic = new CompletableFuture<>();
-  private volatile int sent;
+  private final CompletableFuture<Void> trafficEnded = new CompletableFuture<>();
+  private volatile int sentCount;
   private volatile boolean sending = true;
 
   /**
@@ -58,7 +58,7 @@ public final class RollingDeployment {
     this.env = env;
     this.config = config;
     this.address = address;
-    this.place = env.place(LANES);
+    this.place = env.createTopic(LANES);
   }
 
   /** Starts the members and the traffic, and returns when all members work. */
@@ -66,38 +66,39 @@ public final class RollingDeployment {
     for (int i = 0; i < MEMBERS; i++) {
       members.add(new Instance());
     }
-    env.atEnd(this::stopTraffic);
-    new Thread(this::send, "deployment-traffic").start();
+    env.addCleanup(this::stopTraffic);
+    new Thread(this::sendUntilStopped, "deployment-traffic").start();
     awaitStableGroup();
   }
 
-  private void send() {
+  private void sendUntilStopped() {
     try (ReliableProducer producer = new ProducerBuilder(env.connected(), "shop").open()) {
       while (sending) {
-        if (sent - log.handled() < BACKLOG) {
-          int from = sent;
-          Assertions.assertEquals(List.of(), producer.sendAll(batch(from)).join().unconfirmed());
-          sent = from + BATCH;
+        if (sentCount - log.handledCount() < TARGET_BACKLOG) {
+          int from = sentCount;
+          Assertions.assertEquals(
+              List.of(), producer.sendAll(batchFrom(from)).join().unconfirmed());
+          sentCount = from + BATCH_SIZE;
         } else {
-          LockSupport.parkNanos(WORK.toNanos());
+          LockSupport.parkNanos(MIN_HANDLER_TIME.toNanos());
         }
       }
     } catch (RuntimeException | AssertionError failure) {
-      traffic.completeExceptionally(failure);
+      trafficEnded.completeExceptionally(failure);
     } finally {
-      traffic.complete(null);
+      trafficEnded.complete(null);
     }
   }
 
-  private List<Message> batch(int from) {
-    return IntStream.range(from, from + BATCH)
+  private List<Message> batchFrom(int from) {
+    return IntStream.range(from, from + BATCH_SIZE)
         .mapToObj(i -> Message.to(place.topic()).key("k" + i % KEYS).text(Integer.toString(i)))
         .toList();
   }
 
   private void stopTraffic() {
     sending = false;
-    traffic.join();
+    trafficEnded.join();
   }
 
   /** Starts a member, and closes the oldest one when the new one has got its lanes. */
@@ -117,11 +118,11 @@ public final class RollingDeployment {
     double revoked = oldest.revokedLanes();
     Instance next = new Instance();
     members.add(next);
-    await("a rebalance", () -> oldest.revokedLanes() > revoked || next.handled.get() > 0);
-    int before = oldest.handled.get();
+    await("a rebalance", () -> oldest.revokedLanes() > revoked || next.handledCount.get() > 0);
+    int before = oldest.handledCount.get();
     await(
         "the oldest member to go on",
-        () -> oldest.handled.get() > before + 2 * CONCURRENCY || next.handled.get() > 0);
+        () -> oldest.handledCount.get() > before + 2 * CONCURRENCY || next.handledCount.get() > 0);
     oldest.close();
     awaitStableGroup();
   }
@@ -129,18 +130,18 @@ public final class RollingDeployment {
   /** Waits until every member handles messages, and no lane has been left behind since. */
   private void awaitStableGroup() {
     for (Instance member : members) {
-      int before = member.handled.get();
-      await("each member to handle a message", () -> member.handled.get() > before);
+      int before = member.handledCount.get();
+      await("each member to handle a message", () -> member.handledCount.get() > before);
     }
-    awaitAllSent();
+    awaitSentHandled();
   }
 
-  private void awaitAllSent() {
-    int all = sent;
+  private void awaitSentHandled() {
+    int all = sentCount;
     env.await(
         "all messages to be handled",
-        () -> log.missingOf(all) == 0,
-        () -> log.missingOf(all) + " lost; " + log);
+        () -> log.countUnhandled(all) == 0,
+        () -> log.countUnhandled(all) + " lost; " + log);
   }
 
   private void await(String what, BooleanSupplier holds) {
@@ -150,14 +151,14 @@ public final class RollingDeployment {
   /** Ends the traffic, fails if a message is lost, and closes the members. */
   public HandlerLog finish() {
     stopTraffic();
-    awaitAllSent();
+    awaitSentHandled();
     members.forEach(Instance::close);
     return log;
   }
 
   private final class Instance {
     private final MeterRegistry meters = new SimpleMeterRegistry();
-    private final AtomicInteger handled = new AtomicInteger();
+    private final AtomicInteger handledCount = new AtomicInteger();
     private final Bowline bowline;
     private final ReliableConsumer consumer;
 
@@ -165,16 +166,19 @@ public final class RollingDeployment {
       Bowline.Builder builder = Bowline.at(address).metrics(meters);
       config.properties().forEach(builder::property);
       bowline = builder.connectTimeout(config.connectTimeout()).connect();
-      env.atEnd(bowline::close);
+      env.addCleanup(bowline::close);
       consumer =
-          bowline.consumer(place.topic(), place.group()).concurrency(CONCURRENCY).start(this::work);
+          bowline
+              .consumer(place.topic(), place.group())
+              .concurrency(CONCURRENCY)
+              .start(this::handleMessage);
     }
 
-    private void work(Received message) {
+    private void handleMessage(Received message) {
       boolean slow = Integer.parseInt(message.text()) % 7 == 0;
-      LockSupport.parkNanos(WORK.multipliedBy(slow ? 4 : 1).toNanos());
+      LockSupport.parkNanos(MIN_HANDLER_TIME.multipliedBy(slow ? 4 : 1).toNanos());
       log.add(message);
-      handled.incrementAndGet();
+      handledCount.incrementAndGet();
     }
 
     double revokedLanes() {
@@ -182,7 +186,7 @@ public final class RollingDeployment {
     }
 
     void close() {
-      consumer.close(env.patience());
+      consumer.close(env.awaitTimeout());
       bowline.close();
     }
   }

@@ -17,9 +17,9 @@ import java.util.TreeSet;
 
 /** Reads a topic from its beginning to a last message in each lane, with a separate connection. */
 public final class SendReading {
-  private static final String LAST = "the last of lane ";
-  private static final Duration WAIT = Duration.ofMillis(100);
-  private static final int MOST = 500;
+  private static final String END_MARK_PREFIX = "the last of lane ";
+  private static final Duration POLL_WAIT = Duration.ofMillis(100);
+  private static final int MAX_DELIVERIES_PER_POLL = 500;
 
   private final Environment env;
   private final BrokerFixture fixture;
@@ -29,29 +29,30 @@ public final class SendReading {
     this.fixture = fixture;
   }
 
-  void read(Place place, SendLedger ledger) {
+  void readIntoLedger(Place place, SendLedger ledger) {
     Transport reader = env.connect(fixture.config());
     Set<String> last = new TreeSet<>();
     for (int lane = 0; lane < reader.lanes(place.topic()); lane++) {
-      last.add(env.sendUntilConfirmed(reader, place, lane, LAST + lane));
+      last.add(env.sendUntilConfirmed(reader, place, lane, END_MARK_PREFIX + lane));
     }
-    try (Subscription subscription = reader.subscribe(place.spec(), new IgnoringListener())) {
+    try (Subscription subscription =
+        reader.subscribe(place.subscriptionSpec(), new IgnoringListener())) {
       long progress = System.nanoTime();
       while (!last.isEmpty()) {
-        List<Delivery> some = subscription.poll(MOST, WAIT);
-        some.forEach(delivery -> take(delivery, last, ledger));
+        List<Delivery> some = subscription.poll(MAX_DELIVERIES_PER_POLL, POLL_WAIT);
+        some.forEach(delivery -> recordDelivery(delivery, last, ledger));
         some.forEach(subscription::accept);
         progress = some.isEmpty() ? progress : System.nanoTime();
-        if (System.nanoTime() - progress > env.patience().toNanos()) {
+        if (System.nanoTime() - progress > env.awaitTimeout().toNanos()) {
           throw new AssertionError("Nothing more came, though these are stored: " + last);
         }
       }
     }
   }
 
-  private static void take(Delivery delivery, Set<String> last, SendLedger ledger) {
+  private static void recordDelivery(Delivery delivery, Set<String> last, SendLedger ledger) {
     Received message = delivery.asReceived();
-    if (message.text().startsWith(LAST)) {
+    if (message.text().startsWith(END_MARK_PREFIX)) {
       last.remove(message.text());
     } else {
       ledger.arrived(SendLedger.Arrived.of(message));

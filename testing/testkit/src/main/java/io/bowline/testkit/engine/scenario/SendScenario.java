@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * by a random seed; the others have none. Sending threads take turns.
  */
 public final class SendScenario {
-  private static final int BODY = 100;
+  private static final int BODY_CHARS = 100;
 
   private final Environment env;
   private final Place place;
@@ -37,11 +37,11 @@ public final class SendScenario {
   private final int keys;
   private final Random random;
   private final SendLedger ledger;
-  private final List<String> strange = new CopyOnWriteArrayList<>();
-  private final String ids = Environment.name() + "-";
-  private volatile int allowed;
-  private volatile boolean over;
-  private volatile @Nullable Throwable broken;
+  private final List<String> unexpectedResults = new CopyOnWriteArrayList<>();
+  private final String idPrefix = Environment.uniqueName() + "-";
+  private volatile int allowedSends;
+  private volatile boolean stopped;
+  private volatile @Nullable Throwable senderFailure;
 
   /** The number of keys, the random seed and the producer's order. */
   public record Keys(int count, long seed, Order order) {}
@@ -68,34 +68,34 @@ public final class SendScenario {
 
   private synchronized void sendOne() {
     int number = ledger.calls();
-    String id = ids + number;
+    String id = idPrefix + number;
     String key = random.nextInt(10) == 0 ? null : "k" + random.nextInt(keys);
     String start = "m" + number + " of " + key + " ";
-    String text = start + "x".repeat(Math.max(0, BODY - start.length()));
+    String text = start + "x".repeat(Math.max(0, BODY_CHARS - start.length()));
     Message message = Message.to(place.topic()).id(id).text(text);
     ledger.called(id, key, text);
     CompletableFuture<Receipt> answer = producer.send(key == null ? message : message.key(key));
     CompletableFuture<Receipt> unused =
-        answer.whenComplete((receipt, failure) -> ended(id, receipt, failure));
+        answer.whenComplete((receipt, failure) -> onSendCompleted(id, receipt, failure));
   }
 
-  private void ended(String id, @Nullable Receipt receipt, @Nullable Throwable failure) {
+  private void onSendCompleted(String id, @Nullable Receipt receipt, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause instanceof SendException ended) {
       ledger.ended(id, ended.outcome());
     } else if (receipt != null && receipt.messageId().equals(id)) {
       ledger.ended(id, Outcome.CONFIRMED);
     } else {
-      strange.add("send of " + id + " ended with " + receipt + " and " + failure);
+      unexpectedResults.add("send of " + id + " ended with " + receipt + " and " + failure);
       ledger.ended(id, Outcome.UNKNOWN);
     }
   }
 
   /**
    * Starts sending on a separate thread: at most this many messages a second, and no more in total
-   * than {@link #allow} permits. The thread ends after the total.
+   * than {@link #allowSendsUpTo} permits. The thread ends after the total.
    */
-  public Thread begin(int total, int perSecond) {
+  public Thread startSending(int total, int perSecond) {
     Thread thread = new Thread(() -> sendPaced(total, 1_000_000_000L / perSecond), "send-scenario");
     thread.setDaemon(true);
     thread.start();
@@ -105,9 +105,9 @@ public final class SendScenario {
   private void sendPaced(int total, long everyNanos) {
     try {
       long due = System.nanoTime();
-      while (!over && ledger.calls() < total) {
+      while (!stopped && ledger.calls() < total) {
         long now = System.nanoTime();
-        if (ledger.calls() >= allowed || due - now > 0) {
+        if (ledger.calls() >= allowedSends || due - now > 0) {
           LockSupport.parkNanos(everyNanos);
         } else {
           sendOne();
@@ -115,42 +115,43 @@ public final class SendScenario {
         }
       }
     } catch (RuntimeException | Error e) {
-      broken = e;
+      senderFailure = e;
     }
   }
 
-  public void allow(int total) {
-    allowed = total;
+  public void allowSendsUpTo(int total) {
+    allowedSends = total;
   }
 
-  /** Ends the thread of {@link #begin} soon. */
+  /** Ends the thread of {@link #startSending} soon. */
   void stop() {
-    over = true;
+    stopped = true;
   }
 
   /** Waits until this many sends were called. */
   public void awaitCalls(int calls) {
-    await(calls + " calls of send", () -> ledger.calls() >= calls);
+    awaitUnlessSenderFails(calls + " calls of send", () -> ledger.calls() >= calls);
   }
 
   /** Waits until this many sends are confirmed. */
   public void awaitConfirmed(int confirmed) {
-    await(confirmed + " confirmed sends", () -> ledger.count(Outcome.CONFIRMED) >= confirmed);
+    awaitUnlessSenderFails(
+        confirmed + " confirmed sends", () -> ledger.count(Outcome.CONFIRMED) >= confirmed);
   }
 
   /** Waits until another send is confirmed, if any is open or permitted. */
   public void awaitAnotherConfirmed() {
     int before = ledger.count(Outcome.CONFIRMED);
-    await(
+    awaitUnlessSenderFails(
         "one confirmed send more than " + before,
         () ->
             ledger.count(Outcome.CONFIRMED) > before
-                || (ledger.calls() >= allowed && ledger.unended() == 0));
+                || (ledger.calls() >= allowedSends && ledger.unended() == 0));
   }
 
   /** Sends until this many in total are confirmed, whatever the results of the others. */
   public void sendUntilConfirmed(int confirmed) {
-    await(
+    awaitUnlessSenderFails(
         confirmed + " confirmed sends",
         () -> {
           sendOne();
@@ -159,15 +160,15 @@ public final class SendScenario {
   }
 
   /** Waits until every send has ended, at most this long. */
-  public void awaitEnded(Duration within) {
+  public void awaitAllCompleted(Duration within) {
     if (!env.holdsWithin(within, () -> ledger.unended() == 0)) {
       throw new AssertionError("Some sends did not end within " + within + ": " + ledger);
     }
   }
 
-  private void await(String what, BooleanSupplier holds) {
-    env.await(what, () -> broken != null || holds.getAsBoolean(), () -> ledger);
-    Throwable failure = broken;
+  private void awaitUnlessSenderFails(String what, BooleanSupplier holds) {
+    env.await(what, () -> senderFailure != null || holds.getAsBoolean(), () -> ledger);
+    Throwable failure = senderFailure;
     if (failure != null) {
       throw new AssertionError("Sending broke: " + failure, failure);
     }
@@ -179,16 +180,16 @@ public final class SendScenario {
 
   /** Closes the producer, reads the topic, and compares it with the ledger. */
   public void closeAndCheck(SendReading reading, Duration within) {
-    closeAndCheck(() -> reading.read(place, ledger), within);
+    closeAndCheck(() -> reading.readIntoLedger(place, ledger), within);
   }
 
   /** Closes the producer, adds what arrived to the ledger, and fails on any finding. */
   public void closeAndCheck(Runnable reading, Duration within) {
     SendReport report = producer.close(within);
-    awaitEnded(env.patience());
+    awaitAllCompleted(env.awaitTimeout());
     reading.run();
     List<String> findings = new ArrayList<>(ledger.findings());
-    findings.addAll(strange);
+    findings.addAll(unexpectedResults);
     assertEquals(List.of(), findings, () -> "findings; " + ledger);
     assertEquals(
         List.of(

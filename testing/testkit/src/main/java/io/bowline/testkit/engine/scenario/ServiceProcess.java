@@ -20,11 +20,11 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * The main class of a service in its own process: Bowline's consumer, whose handler writes its
- * effects to a journal. It ends in order after {@link ChildJvm#leave}, and at once when its
- * standard input ends.
+ * effects to a journal. It ends in order after {@link ChildJvm#stopGracefully}, and at once when
+ * its standard input ends.
  */
 final class ServiceProcess {
-  private static final long MOST_BYTES = 64L << 20;
+  private static final long MAX_BYTES_IN_MEMORY = 64L << 20;
 
   private final ServiceSettings settings;
   private final EffectWriter effects;
@@ -40,9 +40,10 @@ final class ServiceProcess {
     ServiceSettings settings = ServiceSettings.read(parent.input());
     try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
         Transport transport = Transports.open(settings.config())) {
-      List<ReliableConsumer> consumers = new ServiceProcess(settings, effects).start(transport);
-      parent.joined();
-      if (parent.awaitLeave()) {
+      List<ReliableConsumer> consumers =
+          new ServiceProcess(settings, effects).startConsumers(transport);
+      parent.reportReady();
+      if (parent.awaitStopRequest()) {
         consumers.forEach(consumer -> parent.print(consumer.close(ReliableConsumer.DEFAULT_DRAIN)));
       }
       // Some clients take long to end, and there is no need to wait for them.
@@ -50,31 +51,33 @@ final class ServiceProcess {
     }
   }
 
-  private List<ReliableConsumer> start(Transport transport) {
+  private List<ReliableConsumer> startConsumers(Transport transport) {
     Connected broker = new Connected(transport, settings.config(), opened -> {});
     List<ReliableConsumer> consumers = new ArrayList<>();
     Optional<GapStore> store =
-        settings.gaps() == 0 ? Optional.empty() : Optional.of(new RemoteGapStore(settings.gaps()));
+        settings.gapStorePort() == 0
+            ? Optional.empty()
+            : Optional.of(new RemoteGapStore(settings.gapStorePort()));
     for (Place place : settings.places()) {
       ConsumerBuilder consumer =
           new ConsumerBuilder(broker, place.topic(), place.group())
               .concurrency(settings.pace().concurrency())
-              .maxInMemory(settings.pace().maxInMemory(), MOST_BYTES)
+              .maxInMemory(settings.pace().maxInMemory(), MAX_BYTES_IN_MEMORY)
               .maxSpan(settings.pace().maxSpan())
               .retry(Retry.forever())
-              .onGap(effects::misses);
+              .onGap(effects::recordGap);
       store.ifPresent(consumer::gapStore);
-      consumers.add(consumer.start(this::handle));
+      consumers.add(consumer.start(this::handleMessage));
     }
     return consumers;
   }
 
-  private void handle(Received message) {
-    effects.began(message);
+  private void handleMessage(Received message) {
+    effects.recordStarted(message);
     // Some messages take twice as long as others, so that later ones of other keys end before
     // earlier ones.
-    long nanos = settings.pace().work().toNanos();
+    long nanos = settings.pace().handlerTime().toNanos();
     LockSupport.parkNanos(message.id().hashCode() % 2 == 0 ? nanos : 2 * nanos);
-    effects.did(message);
+    effects.recordFinished(message);
   }
 }

@@ -19,7 +19,7 @@ import java.util.List;
  * @param name the name in its effects
  * @param journal the file to which it adds its effects
  * @param places the topics it consumes, each with its first group
- * @param gaps the port of the {@link SharedGapStore} with its progress; 0 without
+ * @param gapStorePort the port of the {@link SharedGapStore} with its progress; 0 without
  */
 record ServiceSettings(
     String address,
@@ -28,11 +28,11 @@ record ServiceSettings(
     Path journal,
     List<Place> places,
     Pace pace,
-    int gaps)
+    int gapStorePort)
     implements ChildJvm.Settings {
 
   /** The speed of a service: how long each message takes, and how many it processes at once. */
-  record Pace(int concurrency, Duration work, int maxInMemory, int maxSpan) {}
+  record Pace(int concurrency, Duration handlerTime, int maxInMemory, int maxSpan) {}
 
   @Override
   public void write(DataOutputStream out) throws IOException {
@@ -45,10 +45,10 @@ record ServiceSettings(
       out.writeUTF(place.group());
     }
     out.writeInt(pace.concurrency);
-    out.writeLong(pace.work.toNanos());
+    out.writeLong(pace.handlerTime.toNanos());
     out.writeInt(pace.maxInMemory);
     out.writeInt(pace.maxSpan);
-    out.writeInt(gaps);
+    out.writeInt(gapStorePort);
   }
 
   static ServiceSettings read(DataInputStream in) throws IOException {

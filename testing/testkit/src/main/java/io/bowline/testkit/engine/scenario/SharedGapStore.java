@@ -26,12 +26,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * Thread-safe.
  */
 final class SharedGapStore implements AutoCloseable {
-  static final int CLAIM = 1;
-  static final int SAVE = 2;
+  static final int CLAIM_REQUEST = 1;
+  static final int SAVE_REQUEST = 2;
 
   private final GapStore store = new InMemoryGapStore();
   private final ServerSocket server;
-  private final Set<Socket> guests = ConcurrentHashMap.newKeySet();
+  private final Set<Socket> clientSockets = ConcurrentHashMap.newKeySet();
 
   /** Listens on a loopback port. */
   SharedGapStore() {
@@ -40,10 +40,10 @@ final class SharedGapStore implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("Opening a port for a store", e);
     }
-    begin(this::acceptClients, "gap-store-acceptor");
+    startDaemon(this::acceptClients, "gap-store-acceptor");
   }
 
-  private static void begin(Runnable work, String name) {
+  private static void startDaemon(Runnable work, String name) {
     Thread thread = new Thread(work, name);
     thread.setDaemon(true);
     thread.start();
@@ -57,8 +57,8 @@ final class SharedGapStore implements AutoCloseable {
     try {
       while (!server.isClosed()) {
         Socket client = server.accept();
-        guests.add(client);
-        begin(() -> serve(client), "gap-store-guest");
+        clientSockets.add(client);
+        startDaemon(() -> serveClient(client), "gap-store-guest");
       }
     } catch (SocketException closed) {
       // The store was closed, which has closed its server socket.
@@ -67,13 +67,13 @@ final class SharedGapStore implements AutoCloseable {
     }
   }
 
-  private void serve(Socket client) {
+  private void serveClient(Socket client) {
     try (client;
         DataInputStream in = new DataInputStream(client.getInputStream());
         DataOutputStream out =
             new DataOutputStream(new BufferedOutputStream(client.getOutputStream()))) {
       while (true) {
-        answer(in, out);
+        answerRequest(in, out);
         out.flush();
       }
     } catch (EOFException | SocketException ended) {
@@ -81,14 +81,14 @@ final class SharedGapStore implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("Serving a service", e);
     } finally {
-      guests.remove(client);
+      clientSockets.remove(client);
     }
   }
 
-  private void answer(DataInputStream in, DataOutputStream out) throws IOException {
+  private void answerRequest(DataInputStream in, DataOutputStream out) throws IOException {
     int what = in.readInt();
     GroupLane lane = new GroupLane(in.readUTF(), in.readUTF(), in.readInt());
-    if (what == CLAIM) {
+    if (what == CLAIM_REQUEST) {
       Claim claim = store.claim(lane);
       out.writeLong(claim.number());
       ChainBytes.write(out, claim.chains());
@@ -103,7 +103,7 @@ final class SharedGapStore implements AutoCloseable {
   public void close() {
     try {
       server.close();
-      for (Socket client : guests) {
+      for (Socket client : clientSockets) {
         client.close();
       }
     } catch (IOException e) {

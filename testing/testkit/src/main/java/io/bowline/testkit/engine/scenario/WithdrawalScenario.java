@@ -36,26 +36,26 @@ public final class WithdrawalScenario {
    * @param dropsWhileDown whether the send fails without a connection, and not only when it would
    *     be written
    */
-  public static void check(BrokerFixture fixture, boolean dropsWhileDown) {
+  public static void assertWithdrawnIsNotStored(BrokerFixture fixture, boolean dropsWhileDown) {
     var way = fixture.proxied().orElseThrow();
     try (Environment env = new Environment(fixture)) {
-      Place place = env.place(1);
+      Place place = env.createTopic(1);
       TransportConfig config =
           Patience.config(way.address())
               .properties(fixture.config().properties())
-              .confirmTimeout(env.patience().multipliedBy(2));
+              .confirmTimeout(env.awaitTimeout().multipliedBy(2));
       Connected broker = new Connected(env.connect(config), config, opened -> {});
       ReliableProducer own = new ProducerBuilder(broker, "shop").open();
-      env.atEnd(() -> own.close(Duration.ZERO));
-      env.confirmed(own.send(message(place, "own 1")));
-      relay(env, broker, message(place, "relayed 1"));
+      env.addCleanup(() -> own.close(Duration.ZERO));
+      env.awaitReceipt(own.send(textMessage(place, "own 1")));
+      sendThroughOutbox(env, broker, textMessage(place, "relayed 1"));
 
       // New connections hang in their handshake, so no message is on the wire.
       way.proxy().freeze();
       long connections = way.proxy().connections();
       way.proxy().cutAll();
-      CompletableFuture<Receipt> kept = own.send(message(place, "own 2"));
-      way.proxy().awaitConnections(connections + 1, env.patience());
+      CompletableFuture<Receipt> kept = own.send(textMessage(place, "own 2"));
+      way.proxy().awaitConnections(connections + 1, env.awaitTimeout());
       RelayedSend send = new RelayedSend();
       broker
           .transport()
@@ -65,14 +65,14 @@ public final class WithdrawalScenario {
       send.withdrawn = true;
       broker.transport().dropWithdrawnSends();
       if (dropsWhileDown) {
-        env.failed(send.result);
+        env.awaitFailure(send.result);
       }
       way.proxy().forward();
 
-      env.confirmed(kept);
-      env.failed(send.result);
-      relay(env, broker, message(place, "relayed 2"));
-      Member reader = env.worker(place);
+      env.awaitReceipt(kept);
+      env.awaitFailure(send.result);
+      sendThroughOutbox(env, broker, textMessage(place, "relayed 2"));
+      Member reader = env.startAcceptingMember(place);
       env.awaitTexts(reader, "own 1", "own 2", "relayed 1", "relayed 2");
       assertEquals(
           List.of("own 1", "own 2", "relayed 1", "relayed 2"),
@@ -108,7 +108,7 @@ public final class WithdrawalScenario {
     }
   }
 
-  private static void relay(Environment env, Connected broker, Message message) {
+  private static void sendThroughOutbox(Environment env, Connected broker, Message message) {
     InMemoryOutboxStore outbox = new InMemoryOutboxStore("orders");
     outbox.append(List.of(message));
     try (OutboxRelay relay = OutboxRelay.of(outbox, new ProducerBuilder(broker, "relay")).start()) {
@@ -116,7 +116,7 @@ public final class WithdrawalScenario {
     }
   }
 
-  private static Message message(Place place, String text) {
+  private static Message textMessage(Place place, String text) {
     return Message.to(place.topic()).id(text.replace(' ', '-')).key(text).text(text);
   }
 }

@@ -24,26 +24,26 @@ public enum DatabaseProbe {
    */
   ZOOKEEPER("srvr", 0, 'Z');
 
-  private static final int ANSWER_MILLIS = 1_000;
+  private static final int TIMEOUT_MILLIS = 1_000;
 
-  private final String question;
-  private final int skipped;
-  private final char answer;
+  private final String request;
+  private final int skippedBytes;
+  private final char expectedByte;
 
-  DatabaseProbe(String question, int skipped, char answer) {
-    this.question = question;
-    this.skipped = skipped;
-    this.answer = answer;
+  DatabaseProbe(String request, int skippedBytes, char expectedByte) {
+    this.request = request;
+    this.skippedBytes = skippedBytes;
+    this.expectedByte = expectedByte;
   }
 
   /** Whether a server answers within a second that it is ready. */
-  public boolean answered(String host, int port) {
+  public boolean isReady(String host, int port) {
     try (Socket socket = new Socket()) {
-      socket.setSoTimeout(ANSWER_MILLIS);
-      socket.connect(new InetSocketAddress(host, port), ANSWER_MILLIS);
-      socket.getOutputStream().write(question.getBytes(ISO_8859_1));
-      byte[] said = socket.getInputStream().readNBytes(skipped + 1);
-      return said.length > skipped && said[skipped] == answer;
+      socket.setSoTimeout(TIMEOUT_MILLIS);
+      socket.connect(new InetSocketAddress(host, port), TIMEOUT_MILLIS);
+      socket.getOutputStream().write(request.getBytes(ISO_8859_1));
+      byte[] said = socket.getInputStream().readNBytes(skippedBytes + 1);
+      return said.length > skippedBytes && said[skippedBytes] == expectedByte;
     } catch (IOException notYet) {
       return false;
     }

@@ -18,28 +18,28 @@ public record GivenServer(String address) implements BrokerServer {
 
   @Override
   public void kill() {
-    throw notOurs();
+    throw notBreakableError();
   }
 
   @Override
   public void start() {
-    throw notOurs();
+    throw notBreakableError();
   }
 
   @Override
   public void pause() {
-    throw notOurs();
+    throw notBreakableError();
   }
 
   @Override
   public void resume() {
-    throw notOurs();
+    throw notBreakableError();
   }
 
   @Override
   public void close() {}
 
-  private UnsupportedOperationException notOurs() {
+  private UnsupportedOperationException notBreakableError() {
     return new UnsupportedOperationException(
         address + " was given by address, so it cannot be broken: ask breakable() first");
   }

@@ -9,10 +9,10 @@ import java.util.stream.Collectors;
 
 /** One Kafka node, both controller and broker, as a child process. Not thread-safe. */
 public final class LocalKafkaNode {
-  private static final String MAIN = "io.bowline.servers.kafka.SingleNode";
+  private static final String MAIN_CLASS = "io.bowline.servers.kafka.SingleNode";
 
   /** The JVM options of the node, which keep its memory small. */
-  private static final List<String> JVM =
+  private static final List<String> JVM_OPTIONS =
       List.of(
           "-Xms128m",
           "-Xmx128m",
@@ -54,12 +54,12 @@ public final class LocalKafkaNode {
   private final ServerProcess process;
 
   /** A listener: the address to bind, and the address for clients. */
-  public record Listener(String name, String protocol, int port, int advertised) {
-    public static Listener plain(String name, int port) {
+  public record Listener(String name, String protocol, int port, int advertisedPort) {
+    public static Listener plaintext(String name, int port) {
       return new Listener(name, "PLAINTEXT", port, port);
     }
 
-    private String at(int port) {
+    private String addressAt(int port) {
       return name + "://127.0.0.1:" + port;
     }
   }
@@ -76,30 +76,32 @@ public final class LocalKafkaNode {
     settings.put("node.id", Integer.toString(id));
     settings.put("controller.quorum.voters", voters);
     settings.put("log.dirs", folder.path().resolve("data").toString());
-    settings.put("listeners", joined(listeners, false));
-    settings.put("advertised.listeners", joined(listeners, true));
+    settings.put("listeners", formatListeners(listeners, false));
+    settings.put("advertised.listeners", formatListeners(listeners, true));
     settings.put(
         "listener.security.protocol.map",
         listeners.stream()
             .map(each -> each.name + ":" + each.protocol)
             .collect(Collectors.joining(",")));
     settings.putAll(more);
-    String file = folder.write("server.properties", SETTINGS + lines()).toString();
-    List<String> arguments = List.of(file, plain(listeners));
+    String file = folder.write("server.properties", SETTINGS + formatSettings()).toString();
+    List<String> arguments = List.of(file, plaintextAddress(listeners));
     ServerClasspath classpath = ServerClasspath.of("kafka");
     process =
-        folder.process(
-            "kafka", classpath.java(folder, JVM, MAIN, arguments), Map.of("LC_ALL", "C.UTF-8"));
+        folder.newProcess(
+            "kafka",
+            classpath.javaCommand(folder, JVM_OPTIONS, MAIN_CLASS, arguments),
+            Map.of("LC_ALL", "C.UTF-8"));
   }
 
-  private static String joined(List<Listener> listeners, boolean advertised) {
+  private static String formatListeners(List<Listener> listeners, boolean advertised) {
     return listeners.stream()
         .filter(each -> !advertised || !each.name.equals("CONTROLLER"))
-        .map(each -> each.at(advertised ? each.advertised : each.port))
+        .map(each -> each.addressAt(advertised ? each.advertisedPort : each.port))
         .collect(Collectors.joining(","));
   }
 
-  private static String plain(List<Listener> listeners) {
+  private static String plaintextAddress(List<Listener> listeners) {
     return listeners.stream()
         .filter(each -> each.name.equals("PLAINTEXT"))
         .map(each -> "127.0.0.1:" + each.port)
@@ -107,14 +109,14 @@ public final class LocalKafkaNode {
         .orElseThrow();
   }
 
-  private String lines() {
+  private String formatSettings() {
     return settings.entrySet().stream()
         .map(each -> each.getKey() + "=" + each.getValue() + "\n")
         .collect(Collectors.joining());
   }
 
   /** The replication settings of Kafka's internal topics for this number of nodes. */
-  public static Map<String, String> replicated(int nodes) {
+  public static Map<String, String> replicationSettings(int nodes) {
     Map<String, String> settings = new LinkedHashMap<>();
     String most = Integer.toString(nodes);
     String enough = Integer.toString(Math.max(1, nodes - 1));
@@ -135,7 +137,7 @@ public final class LocalKafkaNode {
   }
 
   public void awaitReady() {
-    process.awaitReady(() -> process.logged("READY\n"), Patience.limit());
+    process.awaitReady(() -> process.hasLogged("READY\n"), Patience.limit());
   }
 
   public ServerProcess process() {

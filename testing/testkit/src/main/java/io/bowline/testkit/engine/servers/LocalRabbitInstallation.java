@@ -14,8 +14,8 @@ import java.util.stream.Stream;
  * @param version of the server, such as {@code 4.0.5}
  */
 public record LocalRabbitInstallation(ServerRoot root, String version) {
-  private static final String SERVER = "usr/lib/rabbitmq/bin/rabbitmq-server";
-  private static final String VERSIONS = "usr/lib/rabbitmq/lib";
+  private static final String SERVER_EXECUTABLE = "usr/lib/rabbitmq/bin/rabbitmq-server";
+  private static final String VERSIONS_FOLDER = "usr/lib/rabbitmq/lib";
   private static final String VERSION_PREFIX = "rabbitmq_server-";
 
   /** The newest RabbitMQ: installed by {@code scripts/rabbitmq-4}, or by the package manager. */
@@ -25,16 +25,17 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
 
   /** The RabbitMQ installed on this machine by its package manager. */
   public static Optional<LocalRabbitInstallation> ofMachine() {
-    return at(ServerRoot.MACHINE);
+    return findUnder(ServerRoot.MACHINE);
   }
 
   /** The RabbitMQ in a folder created by {@code scripts/rabbitmq-4}, if this user can run it. */
   public static Optional<LocalRabbitInstallation> inFolder(Path folder) {
-    return ServerRoot.inFolder(folder, "rabbitmq-version").flatMap(LocalRabbitInstallation::at);
+    return ServerRoot.inFolder(folder, "rabbitmq-version")
+        .flatMap(LocalRabbitInstallation::findUnder);
   }
 
   /** The error for a machine without RabbitMQ. */
-  public static RuntimeException missing() {
+  public static RuntimeException notInstalledError() {
     return MissingServer.of("RabbitMQ", "scripts/rabbitmq-4 or scripts/rabbitmq-3");
   }
 
@@ -47,9 +48,10 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
     return ServerArtifact.userCache().resolve("rabbitmq-4").toAbsolutePath();
   }
 
-  private static Optional<LocalRabbitInstallation> at(ServerRoot root) {
-    Path versions = root.path().resolve(VERSIONS);
-    if (!Files.isExecutable(root.path().resolve(SERVER)) || !Files.isDirectory(versions)) {
+  private static Optional<LocalRabbitInstallation> findUnder(ServerRoot root) {
+    Path versions = root.path().resolve(VERSIONS_FOLDER);
+    if (!Files.isExecutable(root.path().resolve(SERVER_EXECUTABLE))
+        || !Files.isDirectory(versions)) {
       return Optional.empty();
     }
     try (Stream<Path> folders = Files.list(versions)) {

@@ -6,11 +6,11 @@ import org.opentest4j.TestAbortedException;
 
 /**
  * Decides whether a test fails or is skipped when the program of its server is not installed. It
- * fails, unless the system property {@value #OPTIONAL} names the server or is {@code all}.
- * Bowline's own build sets that.
+ * fails, unless the system property {@value #OPTIONAL_SERVERS_PROPERTY} names the server or is
+ * {@code all}. Bowline's own build sets that.
  */
 public final class MissingServer {
-  static final String OPTIONAL = "bowline.optional-servers";
+  static final String OPTIONAL_SERVERS_PROPERTY = "bowline.optional-servers";
 
   private MissingServer() {}
 
@@ -21,7 +21,7 @@ public final class MissingServer {
    */
   public static RuntimeException of(String server, String script) {
     String reason = "No " + server + " on this machine; run " + script;
-    List<String> optional = List.of(System.getProperty(OPTIONAL, "").split(","));
+    List<String> optional = List.of(System.getProperty(OPTIONAL_SERVERS_PROPERTY, "").split(","));
     if (!optional.contains("all") && !optional.contains(server)) {
       return new IllegalStateException(reason);
     }

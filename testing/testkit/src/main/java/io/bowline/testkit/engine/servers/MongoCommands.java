@@ -17,11 +17,11 @@ public final class MongoCommands {
    * The election timeout: shorter than the default of 10 s, so that a test waits less for a
    * failover.
    */
-  private static final int ELECTION_MILLIS = 3_000;
+  private static final int ELECTION_TIMEOUT_MILLIS = 3_000;
 
   private MongoCommands() {}
 
-  private static Optional<Document> run(String member, Document command) {
+  private static Optional<Document> tryAdminCommand(String member, Document command) {
     String address =
         "mongodb://%s/?directConnection=true&timeoutMS=%d000".formatted(member, TIMEOUT_SECONDS);
     try (MongoClient client = MongoClients.create(address)) {
@@ -32,19 +32,19 @@ public final class MongoCommands {
   }
 
   /** Whether the server at this host and port answers. */
-  public static boolean answers(String member) {
-    return run(member, new Document("hello", 1)).isPresent();
+  public static boolean isReachable(String member) {
+    return tryAdminCommand(member, new Document("hello", 1)).isPresent();
   }
 
   public static boolean isPrimary(String member) {
-    return run(member, new Document("hello", 1))
+    return tryAdminCommand(member, new Document("hello", 1))
         .filter(hello -> hello.getBoolean("isWritablePrimary", false))
         .isPresent();
   }
 
   /** Whether the server is a primary or a secondary of a replica set. */
   public static boolean isMember(String member) {
-    return run(member, new Document("hello", 1))
+    return tryAdminCommand(member, new Document("hello", 1))
         .filter(
             hello ->
                 hello.getBoolean("isWritablePrimary", false)
@@ -53,16 +53,16 @@ public final class MongoCommands {
   }
 
   /** Asks a server to form a replica set; the caller waits for a primary, and may ask again. */
-  public static void initiate(String server, String set, List<String> members) {
+  public static void initiateReplicaSet(String server, String set, List<String> members) {
     List<Document> numbered =
         IntStream.range(0, members.size())
             .mapToObj(i -> new Document("_id", i).append("host", members.get(i)))
             .toList();
     Document settings =
-        new Document("electionTimeoutMillis", ELECTION_MILLIS)
-            .append("heartbeatIntervalMillis", ELECTION_MILLIS / 6);
+        new Document("electionTimeoutMillis", ELECTION_TIMEOUT_MILLIS)
+            .append("heartbeatIntervalMillis", ELECTION_TIMEOUT_MILLIS / 6);
     var unused =
-        run(
+        tryAdminCommand(
             server,
             new Document(
                 "replSetInitiate",

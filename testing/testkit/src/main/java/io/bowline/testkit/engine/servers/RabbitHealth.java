@@ -20,11 +20,11 @@ import java.util.regex.Pattern;
 public final class RabbitHealth {
 
   /** The time limit, since a booting or paused node accepts connections without answering. */
-  private static final Duration ANSWER_WITHIN = Duration.ofSeconds(2);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final Pattern RUNNING = Pattern.compile("\"running\":true");
+  private static final Pattern RUNNING_NODE = Pattern.compile("\"running\":true");
 
-  private static final String GUEST =
+  private static final String GUEST_AUTHORIZATION =
       "Basic "
           + Base64.getEncoder().encodeToString("guest:guest".getBytes(StandardCharsets.US_ASCII));
 
@@ -32,43 +32,44 @@ public final class RabbitHealth {
   private final HttpClient client =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(ANSWER_WITHIN)
+          .connectTimeout(REQUEST_TIMEOUT)
           .build();
 
-  private final HttpRequest request;
-  private final HttpRequest nodes;
+  private final HttpRequest listenerCheckRequest;
+  private final HttpRequest nodesRequest;
 
   /**
-   * Prepares the request; {@link #serves} sends it.
+   * Prepares the request; {@link #isServing} sends it.
    *
    * @param management such as {@code http://127.0.0.1:15672}
    * @param listener the AMQP port as the node itself knows it
    */
   public RabbitHealth(URI management, int listener) {
-    request = get(management.resolve("/api/health/checks/port-listener/" + listener));
-    nodes = get(management.resolve("/api/nodes?columns=running"));
+    listenerCheckRequest =
+        newGetRequest(management.resolve("/api/health/checks/port-listener/" + listener));
+    nodesRequest = newGetRequest(management.resolve("/api/nodes?columns=running"));
   }
 
-  private static HttpRequest get(URI question) {
+  private static HttpRequest newGetRequest(URI question) {
     return HttpRequest.newBuilder(question)
-        .header("Authorization", GUEST)
-        .timeout(ANSWER_WITHIN)
+        .header("Authorization", GUEST_AUTHORIZATION)
+        .timeout(REQUEST_TIMEOUT)
         .build();
   }
 
   /** Whether the node serves clients; false without an answer. */
-  public boolean serves() {
-    return answer(request).filter(answer -> answer.statusCode() == 200).isPresent();
+  public boolean isServing() {
+    return trySend(listenerCheckRequest).filter(answer -> answer.statusCode() == 200).isPresent();
   }
 
   /** The number of running nodes of its cluster, as this one reports it; 0 without an answer. */
-  public long running() {
-    return answer(nodes).stream()
-        .flatMap(answer -> RUNNING.matcher(answer.body()).results())
+  public long countRunningNodes() {
+    return trySend(nodesRequest).stream()
+        .flatMap(answer -> RUNNING_NODE.matcher(answer.body()).results())
         .count();
   }
 
-  private Optional<HttpResponse<String>> answer(HttpRequest question) {
+  private Optional<HttpResponse<String>> trySend(HttpRequest question) {
     try {
       return Optional.of(client.send(question, BodyHandlers.ofString()));
     } catch (IOException notYet) {

@@ -21,13 +21,13 @@ import java.util.jar.JarFile;
  * user's cache.
  */
 final class ServerArtifact {
-  private static final String FOLDER = "bowline-server/%s/";
+  private static final String FOLDER_FORMAT = "bowline-server/%s/";
 
   private ServerArtifact() {}
 
   /** The artifact itself and the jars in it; empty if it is not on the class path. */
-  static Optional<List<Path>> find(String module) {
-    String folder = FOLDER.formatted(module);
+  static Optional<List<Path>> findJars(String module) {
+    String folder = FOLDER_FORMAT.formatted(module);
     URL found = ServerArtifact.class.getClassLoader().getResource(folder);
     if (found == null || !found.getProtocol().equals("jar")) {
       return Optional.empty();
@@ -36,7 +36,7 @@ final class ServerArtifact {
       Path artifact =
           Path.of(
               URI.create(((JarURLConnection) found.openConnection()).getJarFileURL().toString()));
-      return Optional.of(unpacked(artifact, folder, cache(module, artifact)));
+      return Optional.of(unpackOnceAndListJars(artifact, folder, cacheFolder(module, artifact)));
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot unpack the " + module + " server from " + found, e);
     }
@@ -51,7 +51,7 @@ final class ServerArtifact {
   }
 
   /** The folder for the unpacked jars, different for each build of the artifact. */
-  private static Path cache(String module, Path artifact) throws IOException {
+  private static Path cacheFolder(String module, Path artifact) throws IOException {
     String build =
         Long.toHexString(Files.getLastModifiedTime(artifact).toMillis())
             + "-"
@@ -59,7 +59,8 @@ final class ServerArtifact {
     return userCache().resolve("servers").resolve(module + "-" + build);
   }
 
-  private static List<Path> unpacked(Path artifact, String folder, Path target) throws IOException {
+  private static List<Path> unpackOnceAndListJars(Path artifact, String folder, Path target)
+      throws IOException {
     List<Path> jars = new ArrayList<>(List.of(artifact));
     try (JarFile content = new JarFile(artifact.toFile())) {
       List<JarEntry> inside =
@@ -68,21 +69,21 @@ final class ServerArtifact {
               .filter(entry -> entry.getName().endsWith(".jar"))
               .toList();
       if (!Files.isDirectory(target)) {
-        unpack(content, inside, target);
+        unpackAtomically(content, inside, target);
       }
-      inside.forEach(entry -> jars.add(target.resolve(name(entry))));
+      inside.forEach(entry -> jars.add(target.resolve(fileNameOf(entry))));
     }
     return jars;
   }
 
   /** Unpacks atomically, also if several processes do so at the same time. */
-  private static void unpack(JarFile content, List<JarEntry> inside, Path target)
+  private static void unpackAtomically(JarFile content, List<JarEntry> inside, Path target)
       throws IOException {
     Files.createDirectories(target.getParent());
     Path fresh = Files.createTempDirectory(target.getParent(), "new-");
     for (JarEntry entry : inside) {
       try (var bytes = content.getInputStream(entry)) {
-        Files.copy(bytes, fresh.resolve(name(entry)));
+        Files.copy(bytes, fresh.resolve(fileNameOf(entry)));
       }
     }
     try {
@@ -92,7 +93,7 @@ final class ServerArtifact {
     }
   }
 
-  private static String name(JarEntry entry) {
+  private static String fileNameOf(JarEntry entry) {
     return entry.getName().substring(entry.getName().lastIndexOf('/') + 1);
   }
 }

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  */
 public record ServerClasspath(String module, String jars) {
 
-  private static final String IN_ROOT = "testing/servers/%s/target/server.classpath";
+  private static final String CLASSPATH_FILE_FORMAT = "testing/servers/%s/target/server.classpath";
 
   /**
    * Finds the file {@code server.classpath} that the module's build writes: in the system property
@@ -35,13 +35,16 @@ public record ServerClasspath(String module, String jars) {
     Optional<Path> built =
         given != null
             ? Optional.of(Path.of(given).toAbsolutePath())
-            : roots().stream()
-                .map(root -> root.resolve(IN_ROOT.formatted(module)))
+            : candidateRoots().stream()
+                .map(root -> root.resolve(CLASSPATH_FILE_FORMAT.formatted(module)))
                 .filter(Files::isRegularFile)
                 .findFirst();
     return built
-        .map(file -> new ServerClasspath(module, read(file)))
-        .or(() -> ServerArtifact.find(module).map(all -> new ServerClasspath(module, joined(all))))
+        .map(file -> new ServerClasspath(module, readClasspathFile(file)))
+        .or(
+            () ->
+                ServerArtifact.findJars(module)
+                    .map(all -> new ServerClasspath(module, toClasspath(all))))
         .orElseThrow(
             () ->
                 new IllegalStateException(
@@ -52,7 +55,7 @@ public record ServerClasspath(String module, String jars) {
                         .formatted(module, module, module, module)));
   }
 
-  private static List<Path> roots() {
+  private static List<Path> candidateRoots() {
     List<Path> roots = new ArrayList<>();
     Optional.ofNullable(System.getProperty("bowline.root")).map(Path::of).ifPresent(roots::add);
     for (Path up = Path.of("").toAbsolutePath(); up != null; up = up.getParent()) {
@@ -61,7 +64,7 @@ public record ServerClasspath(String module, String jars) {
     return roots;
   }
 
-  private static String read(Path file) {
+  private static String readClasspathFile(Path file) {
     try {
       String jars = Files.readString(file).strip();
       return file.resolveSibling("classes") + File.pathSeparator + jars;
@@ -70,7 +73,7 @@ public record ServerClasspath(String module, String jars) {
     }
   }
 
-  private static String joined(List<Path> jars) {
+  private static String toClasspath(List<Path> jars) {
     return String.join(File.pathSeparator, jars.stream().map(Path::toString).toList());
   }
 
@@ -86,7 +89,7 @@ public record ServerClasspath(String module, String jars) {
   }
 
   /** Gives the command for each start of a main class with these jars. */
-  public Supplier<List<String>> java(
+  public Supplier<List<String>> javaCommand(
       ServerFolder folder, List<String> options, String main, List<String> arguments) {
     JavaCommand java = JavaCommand.of(jars, main, arguments).options(options);
     return () -> java.toList(folder.path().resolve(module + ".args"));

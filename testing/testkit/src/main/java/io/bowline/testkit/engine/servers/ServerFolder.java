@@ -21,15 +21,16 @@ import java.util.function.Supplier;
  */
 public final class ServerFolder implements AutoCloseable {
   /** An environment with only the system's programs and UTF-8. */
-  public static final Map<String, String> ENVIRONMENT =
+  public static final Map<String, String> MINIMAL_ENVIRONMENT =
       Map.of("PATH", "/usr/bin:/bin:/usr/sbin:/sbin", "LANG", "C.UTF-8", "LC_ALL", "C.UTF-8");
 
-  private static final Set<ServerFolder> OPEN = ConcurrentHashMap.newKeySet();
+  private static final Set<ServerFolder> OPEN_FOLDERS = ConcurrentHashMap.newKeySet();
 
   static {
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(() -> List.copyOf(OPEN).forEach(ServerFolder::close), "bowline-servers"));
+            new Thread(
+                () -> List.copyOf(OPEN_FOLDERS).forEach(ServerFolder::close), "bowline-servers"));
   }
 
   private final Path path;
@@ -51,7 +52,7 @@ public final class ServerFolder implements AutoCloseable {
     try {
       ServerFolder folder =
           new ServerFolder(Files.createTempDirectory(parent, "bowline-" + server + "-"));
-      OPEN.add(folder);
+      OPEN_FOLDERS.add(folder);
       return folder;
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot make a folder for the data of " + server, e);
@@ -73,12 +74,13 @@ public final class ServerFolder implements AutoCloseable {
   }
 
   /** Prepares a process in this folder with exactly this environment. */
-  public ServerProcess process(String name, List<String> command, Map<String, String> environment) {
-    return process(name, () -> command, environment);
+  public ServerProcess newProcess(
+      String name, List<String> command, Map<String, String> environment) {
+    return newProcess(name, () -> command, environment);
   }
 
   /** Prepares a process whose command can differ from start to start. */
-  public ServerProcess process(
+  public ServerProcess newProcess(
       String name, Supplier<List<String>> command, Map<String, String> environment) {
     ServerProcess process = new ServerProcess(name, path, command, environment);
     processes.add(process);
@@ -91,14 +93,14 @@ public final class ServerFolder implements AutoCloseable {
    *
    * @throws IllegalStateException if it fails or does not end in time, with its output
    */
-  public String run(String name, List<String> command, Duration bound) {
-    ServerProcess process = process(name, command, ENVIRONMENT);
+  public String run(String name, List<String> command, Duration timeout) {
+    ServerProcess process = newProcess(name, command, MINIMAL_ENVIRONMENT);
     process.start();
-    return process.awaitEnd(bound);
+    return process.awaitEnd(timeout);
   }
 
   /** Gives other users access to their own files in this folder. */
-  public void letPass() throws IOException {
+  public void allowTraversalByOthers() throws IOException {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx--x--x"));
   }
 
@@ -107,6 +109,6 @@ public final class ServerFolder implements AutoCloseable {
   public synchronized void close() {
     processes.forEach(ServerProcess::close);
     Folders.delete(path);
-    OPEN.remove(this);
+    OPEN_FOLDERS.remove(this);
   }
 }

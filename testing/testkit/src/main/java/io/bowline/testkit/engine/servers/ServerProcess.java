@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class ServerProcess implements AutoCloseable {
 
   /** The interval of the checks in {@link #awaitReady}. */
-  private static final Duration POLL = Duration.ofMillis(25);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
 
   private static final int TAIL_LINES = 60;
 
@@ -42,7 +42,7 @@ public final class ServerProcess implements AutoCloseable {
    * The script of the watcher, which reads until the JVM has ended. It only kills a child that is
    * still its own, so its pid is never outdated.
    */
-  private static final String GUARD =
+  private static final String WATCHER_SCRIPT =
       """
       trap '' INT TERM HUP
       log=$1
@@ -64,7 +64,7 @@ public final class ServerProcess implements AutoCloseable {
   private final Path folder;
   private final Supplier<List<String>> command;
   private final Map<String, String> environment;
-  private @Nullable Process guard;
+  private @Nullable Process watcher;
   private @Nullable ProcessHandle server;
   private boolean closed;
 
@@ -98,20 +98,21 @@ public final class ServerProcess implements AutoCloseable {
 
   /** Starts the command with an empty log file, without waiting until it is ready. */
   public synchronized void start() {
-    if (closed || alive()) {
+    if (closed || isAlive()) {
       throw new IllegalStateException(name + (closed ? " is closed" : " runs already"));
     }
-    List<String> guarded = new ArrayList<>(List.of("/bin/sh", "-c", GUARD, name, log().toString()));
+    List<String> guarded =
+        new ArrayList<>(List.of("/bin/sh", "-c", WATCHER_SCRIPT, name, logFile().toString()));
     guarded.addAll(command.get());
     ProcessBuilder builder = new ProcessBuilder(inOwnSession(guarded)).directory(folder.toFile());
     builder.environment().clear();
     builder.environment().putAll(environment);
     builder.redirectError(ProcessBuilder.Redirect.DISCARD);
     try {
-      Files.write(log(), new byte[0]);
+      Files.write(logFile(), new byte[0]);
       Process started = builder.start();
-      guard = started;
-      server = handle(started.inputReader(StandardCharsets.US_ASCII));
+      watcher = started;
+      server = readServerHandle(started.inputReader(StandardCharsets.US_ASCII));
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot start " + name + " by " + command, e);
     }
@@ -121,7 +122,8 @@ public final class ServerProcess implements AutoCloseable {
    * Reads the server's pid from the watcher. Returns null if the server has ended already; {@link
    * #awaitReady} then reports the reason.
    */
-  private static @Nullable ProcessHandle handle(BufferedReader guardOutput) throws IOException {
+  private static @Nullable ProcessHandle readServerHandle(BufferedReader guardOutput)
+      throws IOException {
     String pid = guardOutput.readLine();
     return pid == null ? null : ProcessHandle.of(Long.parseLong(pid)).orElse(null);
   }
@@ -132,16 +134,16 @@ public final class ServerProcess implements AutoCloseable {
    * @throws IllegalStateException with the end of the log, if the process ends or the time is over;
    *     the process is killed then
    */
-  public void awaitReady(BooleanSupplier ready, Duration bound) {
-    long end = System.nanoTime() + bound.toNanos();
+  public void awaitReady(BooleanSupplier ready, Duration timeout) {
+    long end = System.nanoTime() + timeout.toNanos();
     while (!ready.getAsBoolean()) {
-      if (endedWithin(POLL)) {
+      if (awaitExit(POLL_INTERVAL)) {
         throw new IllegalStateException(name + " ended before it was ready.\n" + logTail());
       }
       if (System.nanoTime() - end > 0) {
         kill();
         throw new IllegalStateException(
-            name + " was not ready within " + bound.toSeconds() + " s.\n" + logTail());
+            name + " was not ready within " + timeout.toSeconds() + " s.\n" + logTail());
       }
     }
   }
@@ -151,21 +153,21 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @throws IllegalStateException if it fails, or does not end in time: it is killed then
    */
-  public String awaitEnd(Duration bound) {
-    if (!endedWithin(bound)) {
+  public String awaitEnd(Duration timeout) {
+    if (!awaitExit(timeout)) {
       kill();
       throw new IllegalStateException(
-          name + " did not end within " + bound.toSeconds() + " s.\n" + logTail());
+          name + " did not end within " + timeout.toSeconds() + " s.\n" + logTail());
     }
-    Process ended = current();
+    Process ended = currentWatcher();
     if (ended == null || ended.exitValue() != 0) {
       throw new IllegalStateException(name + " failed.\n" + logTail());
     }
     return logText();
   }
 
-  private boolean endedWithin(Duration time) {
-    Process current = current();
+  private boolean awaitExit(Duration time) {
+    Process current = currentWatcher();
     try {
       return current == null || current.waitFor(time.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -175,8 +177,8 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  private synchronized @Nullable Process current() {
-    return guard;
+  private synchronized @Nullable Process currentWatcher() {
+    return watcher;
   }
 
   /**
@@ -184,26 +186,26 @@ public final class ServerProcess implements AutoCloseable {
    * not running.
    */
   public synchronized void kill() {
-    Process current = guard;
+    Process current = watcher;
     if (current == null) {
       return;
     }
     if (server != null) {
-      List<ProcessHandle> family = family();
+      List<ProcessHandle> family = serverDescendants();
       server.destroyForcibly();
-      family.forEach(ServerProcess::end);
+      family.forEach(ServerProcess::killAndAwaitExit);
     }
-    if (!endsInTime(current)) {
+    if (!awaitExitUninterruptibly(current)) {
       throw new IllegalStateException(
           "%s (pid %d) is still there %d s after SIGKILL"
               .formatted(name, pid(), Patience.limit().toSeconds()));
     }
-    guard = null;
+    watcher = null;
     server = null;
   }
 
   /** The descendants of the server: PostgreSQL has a process for each client. */
-  private List<ProcessHandle> family() {
+  private List<ProcessHandle> serverDescendants() {
     return server == null ? List.of() : server.descendants().toList();
   }
 
@@ -211,7 +213,7 @@ public final class ServerProcess implements AutoCloseable {
    * Kills a process and waits for its end, because a process that is still ending has the data
    * folder and the port open.
    */
-  private static void end(ProcessHandle process) {
+  private static void killAndAwaitExit(ProcessHandle process) {
     process.destroyForcibly();
     process
         .onExit()
@@ -219,7 +221,7 @@ public final class ServerProcess implements AutoCloseable {
         .join();
   }
 
-  private static boolean endsInTime(Process process) {
+  private static boolean awaitExitUninterruptibly(Process process) {
     boolean interrupted = false;
     try {
       while (true) {
@@ -238,31 +240,31 @@ public final class ServerProcess implements AutoCloseable {
 
   /** Pauses the process, then its descendants: SIGSTOP. */
   public synchronized void pause() {
-    require(Signals.stop(runningPid()), "stopped");
-    family().forEach(child -> Signals.stop(child.pid()));
+    requireSignalSent(Signals.stop(runningPid()), "stopped");
+    serverDescendants().forEach(child -> Signals.stop(child.pid()));
   }
 
   /** Resumes the descendants, then the process: SIGCONT. */
   public synchronized void resume() {
-    family().forEach(child -> Signals.resume(child.pid()));
-    require(Signals.resume(runningPid()), "resumed");
+    serverDescendants().forEach(child -> Signals.resume(child.pid()));
+    requireSignalSent(Signals.resume(runningPid()), "resumed");
   }
 
   private long runningPid() {
-    if (!alive()) {
+    if (!isAlive()) {
       throw new IllegalStateException(name + " does not run");
     }
     return pid();
   }
 
-  private void require(boolean done, String what) {
+  private void requireSignalSent(boolean done, String what) {
     if (!done) {
       throw new IllegalStateException(name + " could not be " + what + ": it has ended");
     }
   }
 
-  public synchronized boolean alive() {
-    return guard != null && guard.isAlive();
+  public synchronized boolean isAlive() {
+    return watcher != null && watcher.isAlive();
   }
 
   /** The pid of the server, not of its watcher. */
@@ -274,12 +276,12 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Standard output and error of the current run. */
-  Path log() {
+  Path logFile() {
     return folder.resolve(name + ".log");
   }
 
   /** Whether the current run has printed this text. */
-  public boolean logged(String text) {
+  public boolean hasLogged(String text) {
     return logText().contains(text);
   }
 
@@ -291,9 +293,9 @@ public final class ServerProcess implements AutoCloseable {
 
   private String logText() {
     try {
-      return new String(Files.readAllBytes(log()), StandardCharsets.UTF_8);
+      return new String(Files.readAllBytes(logFile()), StandardCharsets.UTF_8);
     } catch (IOException e) {
-      throw new UncheckedIOException("Cannot read the log of " + name + ", " + log(), e);
+      throw new UncheckedIOException("Cannot read the log of " + name + ", " + logFile(), e);
     }
   }
 

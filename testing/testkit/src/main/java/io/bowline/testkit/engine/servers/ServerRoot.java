@@ -27,7 +27,7 @@ public record ServerRoot(Path path) {
     boolean usable =
         "root".equals(System.getProperty("user.name"))
             && Files.isRegularFile(folder.resolve(marker))
-            && procIsMounted(folder);
+            && ensureProcMounted(folder);
     return usable ? Optional.of(new ServerRoot(folder)) : Optional.empty();
   }
 
@@ -53,14 +53,14 @@ public record ServerRoot(Path path) {
   }
 
   /** The command that runs the given program in the same process, by exec. */
-  public List<String> command(List<String> program) {
+  public List<String> commandInRoot(List<String> program) {
     return isMachine()
         ? program
         : Stream.concat(Stream.of("chroot", path.toString()), program.stream()).toList();
   }
 
   /** A path as the server sees it. */
-  public Path seenInside(Path outside) {
+  public Path toServerPath(Path outside) {
     return isMachine() ? outside : MACHINE.path.resolve(path.relativize(outside));
   }
 
@@ -79,7 +79,7 @@ public record ServerRoot(Path path) {
    * Makes sure that /proc is mounted, without which servers fail to start; a reboot removes the
    * script's mount.
    */
-  private static boolean procIsMounted(Path folder) {
+  private static boolean ensureProcMounted(Path folder) {
     Path proc = folder.resolve("proc");
     if (Files.exists(proc.resolve("self"))) {
       return true;

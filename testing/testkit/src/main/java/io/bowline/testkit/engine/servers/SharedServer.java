@@ -11,55 +11,57 @@ import org.jspecify.annotations.Nullable;
 public final class SharedServer {
 
   private final String name;
-  private final String beginning;
-  private final Supplier<Optional<BrokerServer>> container;
-  private final Supplier<BrokerServer> local;
+  private final String addressPrefix;
+  private final Supplier<Optional<BrokerServer>> containerStarter;
+  private final Supplier<BrokerServer> localStarter;
   private @Nullable BrokerServer server;
 
   /** A server whose addresses begin with its name. */
   public SharedServer(
-      String name, Supplier<Optional<BrokerServer>> container, Supplier<BrokerServer> local) {
-    this(name, name + "://", container, local);
+      String name,
+      Supplier<Optional<BrokerServer>> containerStarter,
+      Supplier<BrokerServer> localStarter) {
+    this(name, name + "://", containerStarter, localStarter);
   }
 
   /**
    * A server that is not started yet.
    *
-   * @param beginning the beginning of its addresses
+   * @param addressPrefix the beginning of its addresses
    */
   public SharedServer(
       String name,
-      String beginning,
-      Supplier<Optional<BrokerServer>> container,
-      Supplier<BrokerServer> local) {
+      String addressPrefix,
+      Supplier<Optional<BrokerServer>> containerStarter,
+      Supplier<BrokerServer> localStarter) {
     this.name = name;
-    this.beginning = beginning;
-    this.container = container;
-    this.local = local;
+    this.addressPrefix = addressPrefix;
+    this.containerStarter = containerStarter;
+    this.localStarter = localStarter;
   }
 
   public synchronized BrokerServer get() {
     if (server == null) {
-      server = given().or(container).orElseGet(local);
+      server = findConfiguredServer().or(containerStarter).orElseGet(localStarter);
       System.out.printf("[bowline] %s: %s, at %s%n", name, server.origin(), server.address());
     }
     return server;
   }
 
-  private Optional<BrokerServer> given() {
+  private Optional<BrokerServer> findConfiguredServer() {
     String property = "bowline." + name + ".address";
     String variable = property.replace('.', '_').toUpperCase(Locale.ROOT);
     return Optional.ofNullable(System.getProperty(property))
         .or(() -> Optional.ofNullable(System.getenv(variable)))
         .filter(address -> !address.isBlank())
-        .map(address -> checked(address, property));
+        .map(address -> toGivenServer(address, property));
   }
 
-  private BrokerServer checked(String address, String property) {
-    if (!address.startsWith(beginning)) {
+  private BrokerServer toGivenServer(String address, String property) {
+    if (!address.startsWith(addressPrefix)) {
       throw new IllegalArgumentException(
           "%s (or its environment variable) is '%s', but must start with %s"
-              .formatted(property, address, beginning));
+              .formatted(property, address, addressPrefix));
     }
     return new GivenServer(address);
   }

@@ -33,13 +33,13 @@ public final class Concurrently {
    * @throws ExecutionException with the failure of a task; the others are interrupted
    * @throws TimeoutException if a task hangs
    */
-  public static <T> List<T> results(int tasks, Task<T> task)
+  public static <T> List<T> callAll(int tasks, Task<T> task)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return results(tasks, Patience.limit(), task);
+    return callAll(tasks, Patience.limit(), task);
   }
 
   /** Waits for each result for twice the patience, so that a wait within a task ends first. */
-  public static <T> List<T> results(int tasks, Duration patience, Task<T> task)
+  public static <T> List<T> callAll(int tasks, Duration patience, Task<T> task)
       throws ExecutionException, InterruptedException, TimeoutException {
     ExecutorService threads = Executors.newFixedThreadPool(tasks);
     try {
@@ -57,12 +57,12 @@ public final class Concurrently {
 
   /** Runs each task on its own thread, and returns the elements of all results in one list. */
   public static <T> List<T> collect(int tasks, Task<List<T>> task) throws Exception {
-    return results(tasks, task).stream().flatMap(List::stream).toList();
+    return callAll(tasks, task).stream().flatMap(List::stream).toList();
   }
 
   /** Runs each step on its own thread, and returns when all have ended. */
   public static void run(int steps, Step step) throws Exception {
-    results(
+    callAll(
         steps,
         number -> {
           step.run(number);

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 public final class FragileDatabase {
   private static final int NEVER = Integer.MAX_VALUE;
 
-  private final DataSource healthy;
-  private final AtomicInteger steps = new AtomicInteger();
-  private volatile int breaksAt = NEVER;
+  private final DataSource delegate;
+  private final AtomicInteger stepCount = new AtomicInteger();
+  private volatile int failingStep = NEVER;
   private volatile Fault fault = Fault.REFUSES;
 
   /** The kind of failure. */
@@ -38,61 +38,63 @@ public final class FragileDatabase {
     CUTS_AFTER
   }
 
-  public FragileDatabase(DataSource healthy) {
-    this.healthy = healthy;
+  public FragileDatabase(DataSource delegate) {
+    this.delegate = delegate;
   }
 
   /** From now on the step with this number, from 1, fails once. */
   public void breakAt(int step, Fault how) {
-    steps.set(0);
+    stepCount.set(0);
     fault = how;
-    breaksAt = step;
+    failingStep = step;
   }
 
   /** Ends the failure; returns whether it occurred. */
-  public boolean repair() {
-    boolean broke = steps.get() >= breaksAt;
-    breaksAt = NEVER;
+  public boolean endFault() {
+    boolean broke = stepCount.get() >= failingStep;
+    failingStep = NEVER;
     return broke;
   }
 
   /** Returns the data source whose connections fail at the chosen step. */
-  public DataSource source() {
-    return proxy(
+  public DataSource dataSource() {
+    return newProxy(
         DataSource.class,
-        healthy,
+        delegate,
         (method, call) ->
             method.getName().equals("getConnection")
-                ? lent((Connection) step(null, call))
-                : call.now());
+                ? wrapConnection((Connection) runOrFailStep(null, call))
+                : call.proceed());
   }
 
-  private Connection lent(Connection raw) {
-    return proxy(
+  private Connection wrapConnection(Connection raw) {
+    return newProxy(
         Connection.class,
         raw,
         (method, call) -> {
-          Object result = method.getName().equals("commit") ? step(raw, call) : call.now();
+          Object result =
+              method.getName().equals("commit") ? runOrFailStep(raw, call) : call.proceed();
           if (result instanceof PreparedStatement statement) {
-            return proxy(PreparedStatement.class, statement, steps(raw));
+            return newProxy(PreparedStatement.class, statement, statementInterceptor(raw));
           }
           return result instanceof Statement statement
-              ? proxy(Statement.class, statement, steps(raw))
+              ? newProxy(Statement.class, statement, statementInterceptor(raw))
               : result;
         });
   }
 
-  private Way steps(Connection raw) {
-    return (method, call) -> method.getName().startsWith("execute") ? step(raw, call) : call.now();
+  private Way statementInterceptor(Connection raw) {
+    return (method, call) ->
+        method.getName().startsWith("execute") ? runOrFailStep(raw, call) : call.proceed();
   }
 
   /** Performs one step on this connection, or without one if it is about to be opened. */
-  private Object step(@Nullable Connection raw, Call call) throws Throwable {
-    if (steps.incrementAndGet() != breaksAt) {
-      return call.now();
+  private Object runOrFailStep(@Nullable Connection raw, Call call) throws Throwable {
+    if (stepCount.incrementAndGet() != failingStep) {
+      return call.proceed();
     }
     if (fault == Fault.CUTS_AFTER && raw != null) {
-      call.now();
+      call.proceed();
     }
     if (fault == Fault.REFUSES) {
       throw new SQLException("A test lets this step fail", "HY000");
@@ -104,7 +106,7 @@ public final class FragileDatabase {
       throw new SQLException("A test lets this transaction lose", "40001");
     }
     if (raw != null) {
-      cut(raw);
+      breakConnection(raw);
     }
     throw new SQLTransientConnectionException("A test cuts this connection", "08006");
   }
@@ -113,7 +115,7 @@ public final class FragileDatabase {
    * Breaks a connection. Closing alone would return the living session to its pool, in the middle
    * of its use.
    */
-  public static void cut(Connection raw) {
+  public static void breakConnection(Connection raw) {
     try (raw;
         Statement statement = raw.createStatement()) {
       raw.abort(Runnable::run);
@@ -124,23 +126,23 @@ public final class FragileDatabase {
   }
 
   private interface Call {
-    Object now() throws Throwable;
+    Object proceed() throws Throwable;
   }
 
   private interface Way {
-    Object go(Method method, Call call) throws Throwable;
+    Object intercept(Method method, Call call) throws Throwable;
   }
 
-  private static <T> T proxy(Class<T> type, Object target, Way way) {
+  private static <T> T newProxy(Class<T> type, Object target, Way way) {
     InvocationHandler handler =
-        (proxy, method, args) -> way.go(method, () -> called(target, method, args));
+        (proxy, method, args) -> way.intercept(method, () -> invokeUnwrapped(target, method, args));
     ClassLoader loader = FragileDatabase.class.getClassLoader();
     return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, handler));
   }
 
   @SuppressWarnings("NullAway") // the null of a method that returns nothing passes through
-  private static Object called(Object target, Method method, @Nullable Object @Nullable [] args)
-      throws Throwable {
+  private static Object invokeUnwrapped(
+      Object target, Method method, @Nullable Object @Nullable [] args) throws Throwable {
     try {
       return method.invoke(target, args);
     } catch (InvocationTargetException failure) {

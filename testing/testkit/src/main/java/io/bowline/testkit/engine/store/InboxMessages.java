@@ -14,18 +14,18 @@ public final class InboxMessages {
   private InboxMessages() {}
 
   /** A message that Bowline sent. */
-  public static Received stamped(String topic, String key, String id) {
+  public static Received withStamp(String topic, String key, String id) {
     String stamp = StampCodec.write(new Stamp(id, "trade", 1, null));
     Origin origin = new Origin(topic, 0, "0", topic + "/0/0");
-    return Received.of(origin, key, Map.of(StampCodec.HEADER, stamp), bytes(id));
+    return Received.of(origin, key, Map.of(StampCodec.HEADER, stamp), utf8Bytes(id));
   }
 
   /** A message that another client sent. */
-  public static Received plain(String topic, String nativeId) {
-    return Received.of(new Origin(topic, 0, "0", nativeId), "key", Map.of(), bytes(nativeId));
+  public static Received withoutStamp(String topic, String nativeId) {
+    return Received.of(new Origin(topic, 0, "0", nativeId), "key", Map.of(), utf8Bytes(nativeId));
   }
 
-  public static byte[] bytes(String text) {
+  public static byte[] utf8Bytes(String text) {
     return text.getBytes(UTF_8);
   }
 }

@@ -24,34 +24,36 @@ import org.jspecify.annotations.Nullable;
  * before the pool can reset anything. All sessions of the data source must start alike.
  */
 public final class SessionCheck {
-  private final BooleanSupplier byStore;
-  private final AtomicInteger lent = new AtomicInteger();
-  private volatile @Nullable List<String> usual;
-  private volatile @Nullable List<String> changed;
+  private final BooleanSupplier isClosedByStore;
+  private final AtomicInteger openConnections = new AtomicInteger();
+  private volatile @Nullable List<String> initialState;
+  private volatile @Nullable List<String> changedState;
 
   /** Creates a check of the connections that are closed while the given condition is true. */
-  public SessionCheck(BooleanSupplier byStore) {
-    this.byStore = byStore;
+  public SessionCheck(BooleanSupplier isClosedByStore) {
+    this.isClosedByStore = isClosedByStore;
   }
 
-  public DataSource around(DataSource database) {
+  public DataSource wrap(DataSource database) {
     Interceptor lending =
         (method, call) ->
-            method.equals("getConnection") ? lend((Connection) call.proceed()) : call.proceed();
-    return lending.around(DataSource.class, database);
+            method.equals("getConnection")
+                ? trackConnection((Connection) call.proceed())
+                : call.proceed();
+    return lending.wrap(DataSource.class, database);
   }
 
-  private Connection lend(Connection connection) throws SQLException {
-    if (usual == null) {
-      usual = state(connection);
+  private Connection trackConnection(Connection connection) throws SQLException {
+    if (initialState == null) {
+      initialState = readSessionState(connection);
     }
-    lent.incrementAndGet();
+    openConnections.incrementAndGet();
     AtomicBoolean open = new AtomicBoolean(true);
     Interceptor check =
         (method, call) -> {
           if ((method.equals("close") || method.equals("abort")) && open.getAndSet(false)) {
-            lent.decrementAndGet();
-            if (method.equals("close") && byStore.getAsBoolean()) {
+            openConnections.decrementAndGet();
+            if (method.equals("close") && isClosedByStore.getAsBoolean()) {
               try (connection) {
                 assertState(connection);
               }
@@ -59,16 +61,16 @@ public final class SessionCheck {
           }
           return call.proceed();
         };
-    return check.around(Connection.class, connection);
+    return check.wrap(Connection.class, connection);
   }
 
   /** Throws an SQLException if the connection is broken, which stores expect of {@code close}. */
   private void assertState(Connection connection) throws SQLException {
-    List<String> returned = state(connection);
-    if (!returned.equals(usual)) {
-      changed = returned;
+    List<String> returned = readSessionState(connection);
+    if (!returned.equals(initialState)) {
+      changedState = returned;
     }
-    assertEquals(usual, returned, "the state of a returned connection");
+    assertEquals(initialState, returned, "the state of a returned connection");
   }
 
   /**
@@ -76,17 +78,20 @@ public final class SessionCheck {
    * a {@code close} was suppressed.
    */
   public void assertAllReturnedUnchanged() {
-    assertTrue(usual != null, "The store did not use the data source that it was given");
-    assertEquals(usual, changed == null ? usual : changed, "the state of a returned connection");
-    assertEquals(0, lent.get(), "connections that were not closed");
+    assertTrue(initialState != null, "The store did not use the data source that it was given");
+    assertEquals(
+        initialState,
+        changedState == null ? initialState : changedState,
+        "the state of a returned connection");
+    assertEquals(0, openConnections.get(), "connections that were not closed");
   }
 
-  private static List<String> state(Connection connection) throws SQLException {
+  private static List<String> readSessionState(Connection connection) throws SQLException {
     List<String> state = new ArrayList<>();
     state.add("auto-commit " + connection.getAutoCommit());
     state.add("network timeout " + connection.getNetworkTimeout());
     try (Statement statement = connection.createStatement();
-        ResultSet row = statement.executeQuery(question(connection))) {
+        ResultSet row = statement.executeQuery(sessionStateQuery(connection))) {
       assertTrue(row.next());
       for (int column = 1; column <= row.getMetaData().getColumnCount(); column++) {
         state.add(row.getMetaData().getColumnLabel(column) + " " + row.getString(column));
@@ -99,7 +104,7 @@ public final class SessionCheck {
     return state;
   }
 
-  private static String question(Connection connection) throws SQLException {
+  private static String sessionStateQuery(Connection connection) throws SQLException {
     String mysql =
         "select @@wait_timeout, @@net_write_timeout, @@innodb_lock_wait_timeout, @@time_zone,"
             + " @@sql_mode, database(), @bowline_wait, ";

@@ -14,13 +14,13 @@ import javax.sql.DataSource;
 /** The steps of a test in which a node falls silent inside a transaction, with its socket open. */
 public final class VanishingNode {
   /** The longest idle limit, which is the default timeout of a handler. */
-  private static final long MOST_SECONDS = 30;
+  private static final long MAX_IDLE_LIMIT_SECONDS = 30;
 
   private VanishingNode() {}
 
   /** What happens on a connection between two statements. */
   public interface Step {
-    void in(Connection connection) throws Exception;
+    void runOn(Connection connection) throws Exception;
   }
 
   /** Takes a step after each prepared statement that this thread executes in a transaction. */
@@ -30,44 +30,44 @@ public final class VanishingNode {
         (method, call) -> {
           Object result = call.proceed();
           return method.equals("prepareStatement") && Thread.currentThread().equals(caller)
-              ? followedBy(step, (PreparedStatement) result)
+              ? withStepAfterExecute(step, (PreparedStatement) result)
               : result;
         };
-    return statements.around(DataSource.class, database);
+    return statements.wrap(DataSource.class, database);
   }
 
-  private static PreparedStatement followedBy(Step step, PreparedStatement statement)
+  private static PreparedStatement withStepAfterExecute(Step step, PreparedStatement statement)
       throws SQLException {
     Connection connection = statement.getConnection();
     Interceptor executing =
         (method, call) -> {
           Object result = call.proceed();
           if (method.startsWith("execute") && !connection.getAutoCommit()) {
-            step.in(connection);
+            step.runOn(connection);
           }
           return result;
         };
-    return executing.around(PreparedStatement.class, statement);
+    return executing.wrap(PreparedStatement.class, statement);
   }
 
   /** Whether the database would end this session within 30 s if its node vanished now. */
   public static boolean hasIdleLimit(Connection connection) throws SQLException {
     long seconds =
-        number(
+        queryLong(
             connection,
             isPostgres(connection)
                 ? "select ceil(extract(epoch from"
                     + " cast(current_setting('idle_in_transaction_session_timeout') as"
                     + " interval)))"
                 : "select @@wait_timeout");
-    return seconds > 0 && seconds <= MOST_SECONDS;
+    return seconds > 0 && seconds <= MAX_IDLE_LIMIT_SECONDS;
   }
 
   private static boolean isPostgres(Connection connection) throws SQLException {
     return connection.getMetaData().getDatabaseProductName().equals("PostgreSQL");
   }
 
-  private static long number(Connection connection, String query) throws SQLException {
+  private static long queryLong(Connection connection, String query) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery(query)) {
       assertTrue(row.next());

@@ -37,7 +37,7 @@ final class ChildMemberTest {
     assertEquals(ORDERS.config().properties(), read.config().properties());
     assertEquals(ORDERS.config().connectTimeout(), read.config().connectTimeout());
     assertEquals(ORDERS.spec(), read.spec());
-    assertEquals(ORDERS.accepts(), read.accepts());
+    assertEquals(ORDERS.deliveriesToAccept(), read.deliveriesToAccept());
     assertFalse(read.toString().contains("secret"));
   }
 

@@ -97,41 +97,43 @@ class EffectsTest {
     try (EffectWriter one = member("m1");
         EffectWriter two = member("m2")) {
       for (Received message : messages) {
-        one.began(message);
-        one.did(message);
+        one.recordStarted(message);
+        one.recordFinished(message);
       }
-      two.began(messages.get(1));
-      two.did(messages.get(1));
+      two.recordStarted(messages.get(1));
+      two.recordFinished(messages.get(1));
     }
-    assertTrue(journal.read());
+    assertTrue(journal.readNewLines());
     assertEquals(List.of(), effects.findings());
     assertEquals(List.of(), ledger.findings());
     assertEquals(1, ledger.duplicates());
-    assertEquals(List.of(3, 1, 4), List.of(effects.done("m1"), effects.done("m2"), effects.done()));
-    assertTrue(!journal.read(), "nothing more was written");
+    assertEquals(
+        List.of(3, 1, 4),
+        List.of(effects.effectCount("m1"), effects.effectCount("m2"), effects.effectCount()));
+    assertTrue(!journal.readNewLines(), "nothing more was written");
   }
 
   @Test
   void aBegunMessageIsInProgressUntilItIsDone() throws IOException {
     try (EffectWriter one = member("m1")) {
-      one.began(messages.get(0));
-      one.began(messages.get(2));
-      one.did(messages.get(2));
+      one.recordStarted(messages.get(0));
+      one.recordStarted(messages.get(2));
+      one.recordFinished(messages.get(2));
     }
-    assertTrue(journal.read());
-    assertEquals(Set.of("a"), effects.inHand("m1"));
-    assertEquals(Set.of(), effects.inHand("m2"));
-    assertEquals(Set.of("a", "c"), effects.begun("m1"));
+    assertTrue(journal.readNewLines());
+    assertEquals(Set.of("a"), effects.idsInProgress("m1"));
+    assertEquals(Set.of(), effects.idsInProgress("m2"));
+    assertEquals(Set.of("a", "c"), effects.startedIds("m1"));
   }
 
   @Test
   void twoOfAKeyAtOnceInOneMemberAreFound() throws IOException {
     try (EffectWriter one = member("m1")) {
-      one.began(messages.get(0));
-      one.began(messages.get(1));
-      messages.forEach(one::did);
+      one.recordStarted(messages.get(0));
+      one.recordStarted(messages.get(1));
+      messages.forEach(one::recordFinished);
     }
-    assertTrue(journal.read());
+    assertTrue(journal.readNewLines());
     assertFinding("m1 began b while at work on another");
   }
 
@@ -139,45 +141,45 @@ class EffectsTest {
   void firstEffectsOutOfOrderAreFoundAcrossMembers() throws IOException {
     try (EffectWriter one = member("m1");
         EffectWriter two = member("m2")) {
-      two.did(messages.get(1));
-      one.did(messages.get(0));
-      one.did(messages.get(2));
+      two.recordFinished(messages.get(1));
+      one.recordFinished(messages.get(0));
+      one.recordFinished(messages.get(2));
     }
-    assertTrue(journal.read());
+    assertTrue(journal.readNewLines());
     assertTrue(ledger.findings().toString().contains("out of order"), ledger.findings()::toString);
   }
 
   @Test
   void aConfirmedMessageWithoutAnEffectIsFound() throws IOException {
     try (EffectWriter one = member("m1")) {
-      one.did(messages.get(0));
-      one.did(messages.get(1));
-      one.began(messages.get(2));
+      one.recordFinished(messages.get(0));
+      one.recordFinished(messages.get(1));
+      one.recordStarted(messages.get(2));
     }
-    assertTrue(journal.read());
+    assertTrue(journal.readNewLines());
     assertFinding("confirmed and not there: c");
   }
 
   @Test
   void aLineThatAKillCutOffSaysNothing() throws IOException {
     try (EffectWriter one = member("m1")) {
-      one.did(messages.get(0));
+      one.recordFinished(messages.get(0));
       Files.writeString(journal.path(), "\ndid m2 orders b k 2:0:1", StandardOpenOption.APPEND);
-      one.did(messages.get(1));
+      one.recordFinished(messages.get(1));
     }
-    assertTrue(journal.read());
+    assertTrue(journal.readNewLines());
     assertEquals(List.of(), effects.findings());
-    assertEquals(2, effects.done());
+    assertEquals(2, effects.effectCount());
   }
 
   @Test
   void aNumberIsReadAsItWasWritten() throws IOException {
     try (EffectWriter one = member("m1")) {
-      messages.forEach(one::did);
+      messages.forEach(one::recordFinished);
     }
-    assertTrue(journal.read());
+    assertTrue(journal.readNewLines());
     Stamp.KeyNumber number = new Stamp.KeyNumber(7, 2, 5, true);
-    assertEquals(number, EffectWriter.number("7:2:5:true"));
+    assertEquals(number, EffectWriter.parseKeyNumber("7:2:5:true"));
     assertEquals(List.of(), ledger.findings(), "a missing number would be found");
   }
 }

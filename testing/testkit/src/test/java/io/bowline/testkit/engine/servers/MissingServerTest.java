@@ -19,7 +19,7 @@ class MissingServerTest {
   @BeforeEach
   @AfterEach
   void forgetProperty() {
-    System.clearProperty(MissingServer.OPTIONAL);
+    System.clearProperty(MissingServer.OPTIONAL_SERVERS_PROPERTY);
   }
 
   @Test
@@ -30,14 +30,14 @@ class MissingServerTest {
   @ParameterizedTest
   @ValueSource(strings = {"none", "MongoDB"})
   void aTestOfARequiredServerFails(String optional) {
-    System.setProperty(MissingServer.OPTIONAL, optional);
+    System.setProperty(MissingServer.OPTIONAL_SERVERS_PROPERTY, optional);
     assertInstanceOf(IllegalStateException.class, redis());
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"all", "MongoDB,Redis"})
   void aTestOfAnOptionalServerIsSkippedWithTheReason(String optional) {
-    System.setProperty(MissingServer.OPTIONAL, optional);
+    System.setProperty(MissingServer.OPTIONAL_SERVERS_PROPERTY, optional);
     assertEquals(REASON, assertInstanceOf(TestAbortedException.class, redis()).getMessage());
   }
 
