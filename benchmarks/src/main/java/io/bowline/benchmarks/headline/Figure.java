@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalDouble;
-import java.util.stream.Stream;
 
 /**
  * The median rate of a row, divided by that of its baseline.
@@ -14,27 +13,18 @@ import java.util.stream.Stream;
  * @param peers each as its name and its ratio, for readers
  */
 record Figure(Row row, double ratio, List<String> peers) {
-  static final String HEAD =
-      """
-      | work | baseline | throughput, as a ratio |
-      |---|---|--:|
-      """;
 
   /** The figure in the output of a benchmark; empty if a line is missing there. */
   static Optional<Figure> measured(Row row, String printed) {
-    String table =
-        Stream.of(printed.split("### ", -1))
-            .filter(one -> one.startsWith(row.table()))
-            .findFirst()
-            .orElse("");
-    OptionalDouble own = rate(table, row.cells());
-    OptionalDouble baseline = rate(table, row.baselineCells());
+    ResultTable table = ResultTable.in(printed, row.table());
+    OptionalDouble own = table.find(row.cells(), 0);
+    OptionalDouble baseline = table.find(row.baselineCells(), 0);
     if (own.isEmpty() || baseline.isEmpty()) {
       return Optional.empty();
     }
     List<String> peers = new ArrayList<>();
     for (String peer : row.peers()) {
-      OptionalDouble rate = rate(table, peer);
+      OptionalDouble rate = table.find(peer, 0);
       if (rate.isEmpty()) {
         return Optional.empty();
       }
@@ -44,24 +34,8 @@ record Figure(Row row, double ratio, List<String> peers) {
     return Optional.of(new Figure(row, own.getAsDouble() / baseline.getAsDouble(), peers));
   }
 
-  /** The number that follows these first cells. */
-  private static OptionalDouble rate(String table, String cells) {
-    String start = "| " + cells + " | ";
-    return table
-        .lines()
-        .filter(line -> line.startsWith(start))
-        .map(line -> line.substring(start.length(), line.indexOf(' ', start.length())))
-        .mapToDouble(number -> Double.parseDouble(number.replace(",", "")))
-        .findFirst();
-  }
-
   /** The peers in parentheses, after a space; empty without peers. */
   String besidePeers() {
     return peers.isEmpty() ? "" : " (" + String.join(", ", peers) + ")";
-  }
-
-  String line() {
-    return String.format(
-        Locale.ROOT, "| %s | %s | %.2f%s |\n", row.work(), row.baseline(), ratio, besidePeers());
   }
 }

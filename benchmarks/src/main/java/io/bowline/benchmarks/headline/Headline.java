@@ -99,7 +99,7 @@ public final class Headline {
     }
   }
 
-  private static Run run(String name) {
+  static Run run(String name) {
     return Run.ALL.stream()
         .filter(run -> run.name().equals(name))
         .findFirst()
@@ -134,18 +134,18 @@ public final class Headline {
       String tables = run.in(results).group(1);
       run.rows().forEach(row -> Figure.measured(row, tables).ifPresent(all::add));
     }
-    writeTable(root.resolve("README.md"), all);
+    writeTable(root.resolve("README.md"), new ReadmeTable(results));
     Files.writeString(root.resolve("benchmarks/headline.svg"), Chart.of(all));
   }
 
-  private static void writeTable(Path page, List<Figure> figures) throws IOException {
+  private static void writeTable(Path page, ReadmeTable table) throws IOException {
     String text = Files.readString(page);
-    int start = text.indexOf(Figure.HEAD);
+    int start = text.indexOf(ReadmeTable.HEAD);
     if (start < 0) {
-      throw new IllegalStateException(page + " has no table that begins with\n" + Figure.HEAD);
+      throw new IllegalStateException(page + " has no table that begins with\n" + ReadmeTable.HEAD);
     }
-    String lines = figures.stream().map(Figure::line).collect(joining());
+
     String rest = text.substring(start).replaceFirst("(\\|.*\n)+", "");
-    Files.writeString(page, text.substring(0, start) + Figure.HEAD + lines + rest);
+    Files.writeString(page, text.substring(0, start) + table.text() + rest);
   }
 }

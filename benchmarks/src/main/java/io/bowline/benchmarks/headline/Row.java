@@ -4,7 +4,7 @@ package io.bowline.benchmarks.headline;
 import java.util.List;
 
 /**
- * A row of the README: Bowline beside the best alternative in one table of a benchmark.
+ * A row of the chart: Bowline beside the best alternative in one table of a benchmark.
  *
  * @param work what it measures, for readers
  * @param baseline the alternative, for readers

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * @param name selects it on the command line, and marks its place in the results
  * @param options with as many warm-ups as its rates need to stop rising
  * @param only selects its contestants; empty for all
- * @param rows what the README shows of it
+ * @param rows what the chart shows of it
  */
 record Run(String name, String options, String only, List<Row> rows) {
   private static final String KIB = "1,024 | Bowline";
@@ -22,7 +22,7 @@ record Run(String name, String options, String only, List<Row> rows) {
       List.of(
           new Run(
               "spring",
-              "spring none --seconds 3 --rounds 4 --warm-ups 8",
+              "spring none --seconds 3 --rounds 4 --warm-ups 14",
               "^An order",
               List.of(
                   new Row(
@@ -43,10 +43,10 @@ record Run(String name, String options, String only, List<Row> rows) {
               "^Draining.* 2 ms away.*(1 key|10,000 keys)",
               List.of(
                   new Row(
-                      "draining an outbox that keeps its sent messages",
-                      "a poller with equal batches, which keeps none",
+                      "draining an outbox",
+                      "a poller with equal batches, unordered",
                       "Draining",
-                      "Bowline with keepSent, 10,000 keys",
+                      "Bowline as recommended, 10,000 keys",
                       "poller, 10,000 keys"))),
           new Run(
               "inbox",

@@ -41,7 +41,7 @@ final class HeadlineTest {
   }
 
   @Test
-  void aRowIsRenewedEverywhereAndTheOthersStay() throws Exception {
+  void aRowIsRenewedInResultsAndChartAndTheOthersStay() throws Exception {
     Headline.Runner runner =
         arguments -> {
           Options options = Options.parse(arguments.toArray(String[]::new));
@@ -53,15 +53,30 @@ final class HeadlineTest {
         };
     new Headline(copy, runner).renew(List.of("send-rabbitmq", "--rounds", "9"));
     assertEquals(
-        Files.readString(REPOSITORY.resolve("README.md"))
-            .replaceFirst("(sending to RabbitMQ . the bare client .).*", "$1 9.31 |"),
+        Files.readString(REPOSITORY.resolve("README.md")),
         Files.readString(copy.resolve("README.md")));
     assertTrue(Files.readString(copy.resolve(FILES.get(1))).contains("--rounds 9`\n\n" + PRINTED));
     assertTrue(Files.readString(copy.resolve(FILES.get(2))).contains(">9.31<"));
   }
 
   @Test
-  void theReadmeHasAtMostEightRowsAndBeginsWithTheSpringService() {
+  void theReadmeRepeatsRenewedFigures() throws Exception {
+    String printed =
+        """
+        ### A trickle
+        | Bowline, 1 instance | 701.2 | 702.0 | 703.0 | 704.0 | 705 | 706 |
+        | Bowline, 3 instances | 801.0 | 802.0 | 803.0 | 804.0 | 805 | 806 |
+        """;
+
+    new Headline(copy, arguments -> printed).renew(List.of("trickle"));
+
+    String readme = Files.readString(copy.resolve("README.md"));
+    assertTrue(readme.contains("| 701 ms, and 95 % within 702 ms | three instances: 801 ms"));
+    assertTrue(readme.contains("| 706 round trips"));
+  }
+
+  @Test
+  void theChartHasAtMostEightRowsAndBeginsWithTheSpringService() {
     List<Row> rows = Run.ALL.stream().flatMap(run -> run.rows().stream()).toList();
     assertTrue(rows.size() <= 8, rows::toString);
     assertEquals("Bowline's starter", rows.get(0).cells());

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.headline;
+
+import java.util.Locale;
+
+/** The README's answers to a user's questions, from the text of the results. */
+record ReadmeTable(String results) {
+  static final String HEAD =
+      """
+      | question | Bowline | for comparison |
+      |---|---|---|
+      """;
+
+  private static final String ONE_INSTANCE = "Bowline, 1 instance";
+  private static final String THREE_INSTANCES = "Bowline, 3 instances";
+  private static final int MEDIAN = 0;
+  private static final int PERCENTILE_95 = 1;
+  private static final int AT_REST = 5;
+
+  String text() {
+    return HEAD + orderRow() + drainRow() + delayRow() + idleRow() + bareClientRow();
+  }
+
+  private String orderRow() {
+    ResultTable orders = table("spring", "An order");
+    String starter = "Bowline's starter";
+    String byHand = "hand-written";
+    return row(
+        "What does an order cost, with outbox and inbox?",
+        format(
+            "%.2f of the hand-written rate, and %.1f ms of processor time",
+            orders.ratio(starter, byHand), orders.cpuMicros(starter) / 1_000),
+        format(
+            "by hand: %,.0f a second and %.1f ms; gruelbox %.2f; Spring Modulith %.2f",
+            orders.rate(byHand),
+            orders.cpuMicros(byHand) / 1_000,
+            orders.ratio("gruelbox", byHand),
+            orders.ratio("Spring Modulith", byHand)));
+  }
+
+  private String drainRow() {
+    ResultTable drains = table("outbox", "Draining");
+    return row(
+        "How fast does a backlog leave the outbox?",
+        format(
+            "%,.0f messages a second, or %,.0f if all have one key",
+            drains.rate("Bowline as recommended, 10,000 keys"), drains.rate("Bowline, 1 key")),
+        format(
+            "a poller with equal batches: %,.0f and %,.0f",
+            drains.rate("poller, 10,000 keys"), drains.rate("poller, 1 key")));
+  }
+
+  private String delayRow() {
+    ResultTable trickle = table("trickle", "A trickle");
+    String delays = "%.0f ms, and 95 %% within %.0f ms";
+    return row(
+        "How long from a commit to the consumer, in a quiet service?",
+        format(
+            delays,
+            trickle.number(ONE_INSTANCE, MEDIAN),
+            trickle.number(ONE_INSTANCE, PERCENTILE_95)),
+        format(
+            "three instances: " + delays,
+            trickle.number(THREE_INSTANCES, MEDIAN),
+            trickle.number(THREE_INSTANCES, PERCENTILE_95)));
+  }
+
+  private String idleRow() {
+    ResultTable trickle = table("trickle", "A trickle");
+    return row(
+        "What does an idle outbox cost?",
+        format("%.0f round trips to the database a second", trickle.number(ONE_INSTANCE, AT_REST)),
+        format("three instances: %.0f in all", trickle.number(THREE_INSTANCES, AT_REST)));
+  }
+
+  private String bareClientRow() {
+    ResultTable sends = table("send-kafka", "pipelined");
+    ResultTable reads = table("consume-far-kafka", "2 ms away");
+    String bowline = "1,024 | Bowline";
+    String bareProducer = "1,024 | bare, tuned";
+    String bareConsumer = "1,024 | bare, automatic commits";
+    return row(
+        "What does it add to Kafka's bare client?",
+        format(
+            "%.1f µs of processor time to send a message, and %.1f µs to receive it",
+            sends.cpuMicros(bowline) - sends.cpuMicros(bareProducer),
+            reads.cpuMicros(bowline) - reads.cpuMicros(bareConsumer)),
+        format(
+            "at full speed it sends at %.2f of the bare rate (%.2f with 100 B), and receives at"
+                + " %.2f",
+            sends.ratio(bowline, bareProducer),
+            sends.ratio("100 | Bowline", "100 | bare, tuned"),
+            reads.ratio(bowline, bareConsumer)));
+  }
+
+  private ResultTable table(String run, String title) {
+    return ResultTable.in(Headline.run(run).in(results).group(1), title);
+  }
+
+  private static String format(String text, Object... figures) {
+    return String.format(Locale.ROOT, text, figures);
+  }
+
+  private static String row(String... cells) {
+    return "| " + String.join(" | ", cells) + " |\n";
+  }
+}
